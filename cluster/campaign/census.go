@@ -86,12 +86,12 @@ func (p *Plan) Census(ctx context.Context) (*Census, error) {
 		c.recipientOf = map[uint64]uint64{}
 	}
 	budget := min(cmp.Or(p.Node.MemoryLimit()/memoryDivisor, maxTableBytes), maxTableBytes)
-	audience := AnyOf("("+p.audience()+")", p.inExcludedPlans())
+	onChannel := "TRUE"
 	for _, channel := range p.Campaign.Channels {
-		if err := p.censusOf(ctx, c, channel, audience, budget); err != nil {
+		if err := p.censusOf(ctx, c, channel, onChannel, budget); err != nil {
 			return nil, err
 		}
-		audience = AllOf(audience, "NOT "+reachableBy(channel))
+		onChannel = AllOf(onChannel, "NOT "+reachableBy(channel))
 	}
 	slices.Sort(c.duplicates)
 	return c, nil
@@ -109,8 +109,10 @@ func (p *Plan) beforePlan(text string) (*plan.Query, error) {
 	return q, nil
 }
 
-func (p *Plan) censusOf(ctx context.Context, c *Census, channel, audience string, budget int64) error {
-	counted, err := p.beforePlan("COUNT " + audience)
+// censusOf adds the contacts of one channel. onChannel is the condition for those whom no earlier channel reaches.
+func (p *Plan) censusOf(ctx context.Context, c *Census, channel, onChannel string, budget int64) error {
+	excluded := p.inExcludedPlans()
+	counted, err := p.beforePlan("COUNT " + AllOf(AnyOf("("+p.audience()+")", excluded), onChannel))
 	if err != nil {
 		return err
 	}
@@ -118,13 +120,19 @@ func (p *Plan) censusOf(ctx context.Context, c *Census, channel, audience string
 	if err != nil {
 		return err
 	}
-	all := AllOf(audience, reachableBy(channel))
-	drawn := AllOf(all, AnyOf(p.hasShare(), p.inExcludedPlans()))
 	account, release := p.Node.NewAccountOf(p.Schema.Base)
 	defer release()
+	ruledOut, err := p.ruledOut(ctx, channel, onChannel, account)
+	if err != nil {
+		return err
+	}
+	c.duplicates = append(c.duplicates, ruledOut...) // with the lot of the rest, so that they get no event
+	// An excluded contact stands for its address even if it cannot be reached itself.
+	reachable := AllOf(p.audience(), reachableBy(channel))
+	drawn := AllOf(onChannel, AnyOf("("+AllOf(reachable, p.hasShare())+")", excluded))
 	return c.add(int64(contacts), budget, account, scans{
-		drawn:   p.scanOf(ctx, channel, drawn, p.held()+" AS held", p.share()+" AS drawn", p.inExcludedPlans()+" AS is_excluded"),
-		all:     p.scanOf(ctx, channel, AllOf(all, "NOT "+p.inExcludedPlans())),
+		drawn:   p.scanOf(ctx, channel, drawn, p.held()+" AS held", p.share()+" AS drawn", excluded+" AS is_excluded").without(ruledOut),
+		all:     p.scanOf(ctx, channel, AllOf(onChannel, reachable, "NOT "+excluded)).without(ruledOut),
 		hasRest: p.leavesRest(),
 	})
 }

@@ -13,156 +13,336 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A campaign mails an address, but records that for one contact. So an audience that rules out the events of a campaign leaves out the
-// addresses of those who have them. This file finds these events. The census relies on no member of the audience having any.
+// A campaign mails an address, but records that for one contact. So where an audience asks for the absence of a campaign's events, it asks
+// that no contact at the address has them. This file takes the audience apart into such absences and its other terms.
 
-// exclusions returns the campaigns whose whole plans the audience rules out, and a condition for each other set of such events.
+// term is a part of an audience, with every NOT moved down to the leaves. Terms are shared, so they are never changed.
+type term struct {
+	kind  termKind
+	parts []*term // of allTerms and anyTerm
+	// condition is what a contact must meet for an ownTerm, and what no contact at the address may meet for an absenceTerm.
+	condition string
+	// readsOnlyMails says that an ownTerm reads nothing but the events of campaigns.
+	readsOnlyMails bool
+	// events are those without which no contact meets the condition of an absenceTerm.
+	events []*ast.Selector
+	// plans are the campaigns of an absenceTerm that rules out their whole plans.
+	plans []string
+	// isPast marks the terms of a segment at an earlier time. They imply nothing for a member of the audience now.
+	isPast bool
+}
+
+type termKind uint8
+
+const (
+	ownTerm termKind = iota
+	absenceTerm
+	allTerms
+	anyTerm
+)
+
+// leaves returns the terms of one kind, each condition once, in the order of their conditions.
+func (t *term) leaves(kind termKind) []*term {
+	seen, found := map[*term]bool{}, map[string]*term{}
+	var visit func(*term)
+	visit = func(t *term) {
+		if seen[t] {
+			return
+		}
+		seen[t] = true
+		if t.kind == kind {
+			found[t.condition] = t
+		}
+		for _, part := range t.parts {
+			visit(part)
+		}
+	}
+	visit(t)
+	return slices.SortedFunc(maps.Values(found), func(a, b *term) int { return strings.Compare(a.condition, b.condition) })
+}
+
+// implied returns the absences that hold wherever a term does, by their conditions. known has those of the terms that were met before.
+func (t *term) implied(known map[*term]map[string]*term) map[string]*term {
+	if found, isKnown := known[t]; isKnown || t.isPast {
+		return found
+	}
+	found := map[string]*term{}
+	if t.kind == absenceTerm {
+		found[t.condition] = t
+	}
+	for i, part := range t.parts {
+		ofPart := part.implied(known)
+		if t.kind == allTerms || i == 0 {
+			maps.Copy(found, ofPart)
+		} else {
+			maps.DeleteFunc(found, func(condition string, _ *term) bool { return ofPart[condition] == nil })
+		}
+	}
+	known[t] = found
+	return found
+}
+
+// audienceTerms returns the audience as a term, and the absences that hold for all of it.
+func (p *Plan) audienceTerms() (audience *term, implied map[string]*term) {
+	f := termFinder{plan: p, known: map[storedTerm]*term{}}
+	audience = f.of(p.audienceTree, wanted{value: true})
+	return audience, audience.implied(map[*term]map[string]*term{})
+}
+
+// exclusions returns the campaigns whose whole plans the audience rules out, and a condition for each other set of such events. The census
+// relies on no member of the audience meeting any.
 func (p *Plan) exclusions() (plans, others []string) {
-	f := absenceFinder{sch: p.Schema, known: map[assumption]absences{}}
-	found := f.given(p.audienceTree, true)
-	for _, text := range slices.Sorted(maps.Keys(found)) {
-		did := found[text]
-		event, filter := did.Sel.Events[0].Name, did.Sel.Filter
-		listed := listedCampaigns(filter)
-		switch {
-		case event == PlanEvent && did.Window == nil && listed != nil:
+	_, implied := p.audienceTerms()
+	for _, condition := range slices.Sorted(maps.Keys(implied)) {
+		if listed := implied[condition].plans; listed != nil {
 			plans = append(plans, listed...)
-		case event == PlanEvent && slices.Contains(namesIn(filter), "duplicate"): // which tells the contacts of an address apart
-		case event == PlanEvent, p.recordsMails(event):
-			others = append(others, "("+text+")")
+		} else {
+			others = append(others, "("+condition+")")
 		}
 	}
 	slices.Sort(plans)
 	return slices.Compact(plans), others
 }
 
-func (p *Plan) recordsMails(event string) bool {
-	ev, exists := p.Schema.Event(event)
-	return event == p.Record() || exists && ev.Meaning.RoleBy == "" && strings.EqualFold(ev.Meaning.Role, string(schema.RoleSent))
+// wanted is the result of a condition with which the audience may hold.
+type wanted struct {
+	value  bool
+	orNull bool // as for those who are not in a segment
 }
 
-// absences are conditions that are known to be false, by their texts. Each asks for an event of one type, and of certain campaigns.
-// They may be shared, so they are never changed.
-type absences map[string]*ast.Did
-
-func (a absences) union(b absences) absences {
-	all := absences{}
-	maps.Copy(all, a)
-	maps.Copy(all, b)
-	return all
+// condition returns one that is true where x has the wanted result, and false elsewhere.
+func (w wanted) condition(x ast.Expr) string {
+	text, ifNull := "("+print.Expr(x)+")", "FALSE"
+	if !w.value {
+		text = "NOT " + text
+	}
+	if w.orNull {
+		ifNull = "TRUE"
+	}
+	return "coalesce(" + text + ", " + ifNull + ")"
 }
 
-func (a absences) intersection(b absences) absences {
-	common := maps.Clone(a)
-	maps.DeleteFunc(common, func(text string, _ *ast.Did) bool { return b[text] == nil })
-	return common
-}
+func membership(isMember bool) wanted { return wanted{value: isMember, orNull: !isMember} }
 
-// assumption says whether a stored condition holds.
-type assumption struct {
+type storedTerm struct {
 	text  string
-	holds bool
+	want  wanted
+	until ast.Expr
 }
 
-type absenceFinder struct {
-	sch   *schema.Schema
-	known map[assumption]absences // so that segments which share others take no exponential time
+type termFinder struct {
+	plan  *Plan
+	known map[storedTerm]*term // so that segments which share others take no exponential time
+	until ast.Expr             // nil, or the earlier clock of the segment that is being read
 }
 
-// given returns what follows if a condition holds, or if it does not.
-func (f absenceFinder) given(x ast.Expr, holds bool) absences {
-	switch x := ast.Bare(x).(type) {
+// of returns the term for those to whom a condition gives the wanted result. A condition without absences stays in one piece.
+func (f termFinder) of(x ast.Expr, want wanted) *term {
+	if t := f.withAbsences(ast.Bare(x), want); t != nil {
+		return t
+	}
+	return f.own(x, want)
+}
+
+func (f termFinder) own(x ast.Expr, want wanted) *term {
+	return &term{condition: want.condition(x), readsOnlyMails: f.readsOnlyMails(x)}
+}
+
+// withAbsences is of, but returns nil for a condition without absences.
+func (f termFinder) withAbsences(x ast.Expr, want wanted) *term {
+	switch x := x.(type) {
 	case *ast.Unary:
 		if x.Op == ast.OpNot {
-			return f.given(x.X, !holds)
+			return f.withAbsences(ast.Bare(x.X), wanted{!want.value, want.orNull})
 		}
 	case *ast.Binary:
-		switch {
-		case x.Op == ast.OpAnd && holds, x.Op == ast.OpOr && !holds:
-			return f.given(x.X, holds).union(f.given(x.Y, holds))
-		case x.Op == ast.OpAnd, x.Op == ast.OpOr:
-			return f.given(x.X, holds).intersection(f.given(x.Y, holds))
+		if x.Op == ast.OpAnd || x.Op == ast.OpOr {
+			return f.ofJunction(x, want)
 		}
-		return givenCount(x, holds)
+		return f.ofComparison(x, want)
+	case *ast.IsNull:
+		if aggregate, ok := ast.Bare(x.X).(*ast.Aggregate); ok && want.value != x.Not && isNullWithoutEvents(aggregate) {
+			return f.ofNone(aggregate.Sel, aggregate.Window)
+		}
 	case *ast.Did:
-		if x.Without == nil && meansNone(x.Freq, holds != (x.Not || x.Never)) {
-			return absenceOf(x.Sel, x.Window)
+		if x.Without == nil && meansNone(x.Freq, want.value != (x.Not || x.Never)) {
+			return f.ofNone(x.Sel, x.Window)
 		}
 	case *ast.InSegment:
-		if x.AsOf == nil && x.For == nil {
-			return f.givenAnySegment(x.Names, holds)
+		if x.AsOf != nil || x.For != nil {
+			return f.ofPastSegment(x, want.value)
 		}
+		return f.ofAnySegment(x.Names, want.value)
 	case *ast.Name:
-		if value, exists := f.sch.Value(ast.Dotted(x.Parts)); exists && !value.IsChannel() {
-			return f.givenStored(value, value.Text, holds)
+		if value, exists := f.plan.Schema.Value(ast.Dotted(x.Parts)); exists && !value.IsChannel() {
+			return ifAbsences(f.ofStored(value, value.Text, want))
 		}
 	}
 	return nil
 }
 
-func (f absenceFinder) givenAnySegment(segments []ast.SegmentName, holds bool) absences {
-	found := f.givenSegment(segments[0], holds)
-	for _, name := range segments[1:] {
-		if holds {
-			found = found.intersection(f.givenSegment(name, holds))
-		} else {
-			found = found.union(f.givenSegment(name, holds))
-		}
+func ifAbsences(t *term) *term {
+	if t == nil || t.kind == ownTerm {
+		return nil
 	}
-	return found
+	return t
 }
 
-func (f absenceFinder) givenSegment(name ast.SegmentName, holds bool) (found absences) {
-	seg, exists := f.sch.Segment(name.Name.Name)
+func (f termFinder) ofJunction(x *ast.Binary, want wanted) *term {
+	left, right := f.withAbsences(ast.Bare(x.X), want), f.withAbsences(ast.Bare(x.Y), want)
+	switch {
+	case left == nil && right == nil:
+		return nil
+	case left == nil:
+		left = f.own(x.X, want)
+	case right == nil:
+		right = f.own(x.Y, want)
+	}
+	if (x.Op == ast.OpAnd) == want.value {
+		return joined(true, left, right)
+	}
+	// In "never mailed, or long ago", both sides are about the address: only a recent mail rules it out.
+	for _, sides := range [][2]*term{{left, right}, {right, left}} {
+		if absence, other := sides[0], sides[1]; absence.kind == absenceTerm && other.readsOnlyMails {
+			return &term{kind: absenceTerm, condition: "(" + absence.condition + ") AND NOT " + other.condition, events: absence.events}
+		}
+	}
+	return joined(false, left, right)
+}
+
+// joined returns the term for all of some parts, or for any of them. It is nil if none has an absence, or one is nil.
+func joined(needsAll bool, parts ...*term) *term {
+	switch {
+	case slices.Contains(parts, nil), !slices.ContainsFunc(parts, func(t *term) bool { return t.kind != ownTerm }):
+		return nil
+	case len(parts) == 1:
+		return parts[0]
+	case needsAll:
+		return &term{kind: allTerms, parts: parts}
+	}
+	return &term{kind: anyTerm, parts: parts}
+}
+
+func (f termFinder) ofAnySegment(segments []ast.SegmentName, isMember bool) *term {
+	parts := make([]*term, len(segments))
+	for i, name := range segments {
+		parts[i] = f.ofSegment(name, isMember)
+		if parts[i] == nil {
+			parts[i] = f.own(&ast.InSegment{Names: segments[i : i+1]}, membership(isMember))
+		}
+	}
+	return joined(!isMember, parts...)
+}
+
+func (f termFinder) ofSegment(name ast.SegmentName, isMember bool) *term {
+	seg, exists := f.plan.Schema.Segment(name.Name.Name)
 	if !exists || seg.Static() {
 		return nil
 	}
 	if name.Part == nil {
-		return f.givenStored(seg, seg.Text, holds)
+		return ifAbsences(f.ofStored(seg, seg.Text, membership(isMember)))
 	}
+	// A member of a waterfall's part meets its condition, and none of those before it. The last part may have no condition.
+	var parts []*term
 	for _, part := range seg.Parts {
-		if part.Name == name.Part.Name {
-			return found.union(f.givenStored(seg, part.Text, holds))
+		if part.Name != name.Part.Name {
+			parts = append(parts, f.ofStored(seg, part.Text, membership(!isMember)))
+			continue
 		}
-		if !holds { // a contact may meet the part's condition, and be in this earlier one
-			break
+		if part.Text != "" {
+			parts = append(parts, f.ofStored(seg, part.Text, membership(isMember)))
 		}
-		found = found.union(f.givenStored(seg, part.Text, false))
+		return joined(isMember, parts...)
 	}
 	return nil
 }
 
-func (f absenceFinder) givenStored(of *schema.Segment, text string, holds bool) absences {
-	key := assumption{text, holds}
-	found, isKnown := f.known[key]
+// ofStored returns nil for a text that cannot be a part of a statement.
+func (f termFinder) ofStored(of *schema.Segment, text string, want wanted) *term {
+	key := storedTerm{text, want, f.until}
+	t, isKnown := f.known[key]
 	if !isKnown {
 		f.known[key] = nil
-		if condition, err := parse.Condition(text); err == nil { // the last part of a waterfall has no text
-			found = f.given(condition, holds)
+		if condition, err := parse.Condition(text); err == nil {
+			t = f.of(condition, want)
 		}
-		f.known[key] = found
+		f.known[key] = t
 	}
-	if len(found) > 0 && bind.HasOlderTimes(of, f.sch) { // its terms would mean something else in a statement
+	if ifAbsences(t) != nil && bind.HasOlderTimes(of, f.plan.Schema) { // its terms would mean something else in a statement
 		return nil
 	}
-	return found
+	return t
 }
 
-// givenCount is given for a comparison such as count(sent[…]) = 0.
-func givenCount(x *ast.Binary, holds bool) absences {
-	count, isAggregate := ast.Bare(x.X).(*ast.Aggregate)
-	number, isLiteral := ast.Bare(x.Y).(*ast.Literal)
-	if !isAggregate || !isLiteral || count.Fn.Name != "count" || count.Sel == nil || len(count.Prop) > 0 {
+// ofPastSegment returns the term of IN SEGMENT with AS OF or FOR.
+func (f termFinder) ofPastSegment(x *ast.InSegment, isMember bool) *term {
+	then := f
+	if x.AsOf != nil {
+		then.until = x.AsOf
+	} else if !isMember {
+		then.until = &ast.Binary{Op: ast.OpSub, X: &ast.Call{Fn: ast.Ident{Name: "now"}}, Y: x.For}
+	}
+	condition := then.ofAnySegment(x.Names, isMember)
+	if condition == nil {
+		return nil
+	}
+	own := f.own(x, membership(isMember))
+	absences := condition.leaves(absenceTerm)
+	// If the segment reads only mails, what it says of the contact that has them holds for the address.
+	if !slices.ContainsFunc(condition.leaves(ownTerm), func(t *term) bool { return !t.readsOnlyMails }) {
+		absence := &term{kind: absenceTerm}
+		var hasEvents []string
+		for _, t := range absences {
+			absence.events = append(absence.events, t.events...)
+			for _, events := range t.events {
+				hasEvents = append(hasEvents, print.Expr(&ast.Did{Sel: events}))
+			}
+		}
+		absence.condition = AllOf(AnyOf(hasEvents...), "NOT "+own.condition)
+		return joined(true, own, absence)
+	}
+	// Otherwise a contact at an address that had such a mail must meet the segment's condition in another way.
+	return joined(true, own, &term{kind: anyTerm, parts: []*term{joined(true, absences...), condition}, isPast: true})
+}
+
+// ofComparison finds comparisons such as count(sent[…]) = 0, and those of a condition with TRUE or FALSE.
+func (f termFinder) ofComparison(x *ast.Binary, want wanted) *term {
+	compared, op := ast.Bare(x.X), x.Op.String()
+	constant, isLiteral := ast.Bare(x.Y).(*ast.Literal)
+	if !isLiteral {
+		compared, op = ast.Bare(x.Y), mirrored[op]
+		constant, isLiteral = ast.Bare(x.X).(*ast.Literal)
+	}
+	if !isLiteral {
+		return nil
+	}
+	if constant.Kind == ast.LitBool && (op == "=" || op == "<>") {
+		keepsValue := (constant.Text == "TRUE") == (op == "=")
+		return f.withAbsences(compared, wanted{want.value == keepsValue, want.orNull})
+	}
+	count, isAggregate := compared.(*ast.Aggregate)
+	if !isAggregate || count.Fn.Name != "count" && count.Fn.Name != "days" || count.Sel == nil || len(count.Prop) > 0 {
 		return nil
 	}
 	saysNone := []string{"= 0", "<= 0", "< 1"}
-	if !holds {
+	if !want.value {
 		saysNone = []string{"<> 0", "> 0", ">= 1"}
 	}
-	if !slices.Contains(saysNone, x.Op.String()+" "+number.Text) {
+	if !slices.Contains(saysNone, op+" "+constant.Text) {
 		return nil
 	}
-	return absenceOf(count.Sel, count.Window)
+	return f.ofNone(count.Sel, count.Window)
+}
+
+// mirrored has the comparisons that mean the same with their sides swapped.
+var mirrored = map[string]string{"=": "=", "<>": "<>", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
+
+// isNullWithoutEvents says whether an aggregate of a campaign's events is null exactly if there are none.
+func isNullWithoutEvents(x *ast.Aggregate) bool {
+	if x.Sel == nil || len(x.Options) > 0 || !slices.Contains([]string{"first", "last", "min", "max", "recency"}, x.Fn.Name) {
+		return false
+	}
+	return slices.Contains([]string{"", "time", names.MailCampaign}, ast.Dotted(slices.Concat(x.Prop, x.Pick)))
 }
 
 // meansNone says whether there is no event if a frequency is met, or if it is not. nil stands for at least once.
@@ -176,12 +356,89 @@ func meansNone(freq *ast.Frequency, isMet bool) bool {
 	return isMet && freq.N == 0 && (freq.Bound == ast.BoundAtMost || freq.Bound == ast.BoundExactly)
 }
 
-func absenceOf(sel *ast.Selector, window *ast.Window) absences {
-	if sel.Per != nil || len(sel.Events) != 1 || window != nil && window.Each != nil || !choosesCampaigns(sel.Filter) {
+// ofNone returns the term for having no event of a selector in a window, which may be nil.
+func (f termFinder) ofNone(sel *ast.Selector, window *ast.Window) *term {
+	if window != nil && window.Each != nil || !f.selectsMails(sel) {
 		return nil
 	}
+	// Each type of a campaign's events counts by address, and the other types by contact. The filter may need several types to be bound.
+	if len(sel.Events) == 1 || !f.fitsEachMailType(sel) {
+		return f.absenceOf(sel, window)
+	}
+	parts := []*term{f.own(&ast.Did{Sel: sel, Window: window}, wanted{})}
+	for i, event := range sel.Events {
+		if f.isMailType(event.Name, sel.Filter) {
+			parts = append(parts, f.absenceOf(&ast.Selector{Events: sel.Events[i : i+1], Filter: sel.Filter}, window))
+		}
+	}
+	parts[0].readsOnlyMails = true
+	return joined(true, parts...)
+}
+
+func (f termFinder) absenceOf(sel *ast.Selector, window *ast.Window) *term {
+	t := &term{kind: absenceTerm, events: []*ast.Selector{sel}}
 	did := &ast.Did{Sel: sel, Window: window}
-	return absences{print.Expr(did): did}
+	switch {
+	case f.until != nil && window != nil && window.Kind == ast.WinWithin:
+		did.Window = &ast.Window{Kind: ast.WinWithinBefore, D: window.D, X: &ast.Paren{X: f.until}, Zone: window.Zone}
+	case f.until != nil:
+		byThen := &ast.Binary{Op: ast.OpLe, X: &ast.Name{Parts: []ast.Ident{{Name: "time"}}}, Y: &ast.Paren{X: f.until}}
+		did.Sel = &ast.Selector{Events: sel.Events, Filter: &ast.Binary{Op: ast.OpAnd, X: &ast.Paren{X: sel.Filter}, Y: byThen}}
+	case window == nil && len(sel.Events) == 1 && sel.Events[0].Name == PlanEvent:
+		t.plans = listedCampaigns(sel.Filter)
+	}
+	t.condition = print.Expr(did)
+	return t
+}
+
+// selectsMails says whether a selector asks for the events that certain campaigns have left at an address.
+func (f termFinder) selectsMails(sel *ast.Selector) bool {
+	return sel != nil && sel.Per == nil && choosesCampaigns(sel.Filter) &&
+		slices.ContainsFunc(sel.Events, func(event ast.Ident) bool { return f.isMailType(event.Name, sel.Filter) })
+}
+
+func (f termFinder) isMailType(event string, filter ast.Expr) bool {
+	if event == PlanEvent {
+		return !slices.Contains(namesIn(filter), "duplicate") // which tells the contacts of an address apart
+	}
+	ev, exists := f.plan.Schema.Event(event)
+	return event == f.plan.Record() || exists && ev.Meaning.RoleBy == "" && strings.EqualFold(ev.Meaning.Role, string(schema.RoleSent))
+}
+
+// fitsEachMailType says whether the types of a campaign's events have all the properties that the filter of a selector reads.
+func (f termFinder) fitsEachMailType(sel *ast.Selector) bool {
+	for _, event := range sel.Events {
+		ev, exists := f.plan.Schema.Event(event.Name)
+		if !exists || !f.isMailType(event.Name, sel.Filter) {
+			continue
+		}
+		for _, name := range namesIn(sel.Filter) {
+			if _, has := ev.Prop(name); !has && name != "time" {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// readsOnlyMails says whether a condition reads the events of certain campaigns, and nothing else of a contact.
+func (f termFinder) readsOnlyMails(x ast.Expr) bool {
+	readsMails, readsMore := false, false
+	ast.Walk(x, func(x ast.Expr) bool {
+		var sel *ast.Selector
+		switch x := x.(type) {
+		case *ast.Literal, *ast.Paren, *ast.Unary, *ast.Binary, *ast.Between, *ast.In, *ast.IsNull, *ast.InWindow, *ast.Call:
+			return !readsMore
+		case *ast.Did:
+			sel = x.Sel
+		case *ast.Aggregate:
+			sel = x.Sel
+		}
+		readsMails = true
+		readsMore = readsMore || !f.selectsMails(sel)
+		return false
+	})
+	return readsMails && !readsMore
 }
 
 // choosesCampaigns says whether a filter admits events only by the names of their campaigns. Other mails may be those of triggers,
