@@ -81,13 +81,17 @@ func (x campaignCaller) MaySend(sch *schema.Schema) bool {
 	return x.policy(sch).Roles.Has(sendingRoles)
 }
 
-func (x campaignCaller) BindTriggers(p *campaign.Plan) (all []*catalog.TriggerChange, _ error) {
+func (x campaignCaller) CheckSend(p *campaign.Plan) error {
 	send, err := p.Send()
 	if err != nil {
-		return nil, err
+		return err
 	}
+	// The channel says only that the contact can be reached.
 	send.RowProps = slices.DeleteFunc(send.RowProps, func(prop write.RowProp) bool { return prop.Prop.Name == "channel" })
-	x.warnOfPersonalProps(p.Schema, send)
+	return x.checkPersonalProps(p.Schema, send)
+}
+
+func (x campaignCaller) BindTriggers(p *campaign.Plan) (all []*catalog.TriggerChange, _ error) {
 	triggers, err := p.Triggers()
 	if err != nil {
 		return nil, err

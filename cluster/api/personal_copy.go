@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
@@ -15,8 +16,8 @@ import (
 
 // PERSONAL follows its values. An attribute that a write creates for values that are computed from PERSONAL ones is PERSONAL too. One that
 // exists must be PERSONAL already, or have been published by an administrator's NOT PERSONAL. As in a named value, any computation counts.
-// The condition that chooses the rows does not. Events and objects have no masks, so they take such values only by way of a published
-// attribute. Look-ups take them, since a caller without the role personal cannot list their rows.
+// The condition that chooses the rows does not. Events, objects, look-ups and lists have no masks, so they take such values only
+// by way of a published attribute. write.CheckPersonalMapping has the same rule for the columns of files and the keys of sources.
 
 // tracksPersonalValues says whether all nodes know schema.Attribute.Published and schema.Schema.PersonalNames.
 func (x *execution) tracksPersonalValues() bool {
@@ -37,14 +38,10 @@ func forgetPersonalTracks(sch *schema.Schema) {
 // checkPersonalCopy refuses to store PERSONAL values in the attribute of a name, unless it may have them.
 func (x *execution) checkPersonalCopy(sch *schema.Schema, name string) error {
 	a, _ := sch.Attr(name)
-	if a.Personal || a.Published || !x.tracksPersonalValues() {
+	if !x.tracksPersonalValues() {
 		return nil
 	}
-	refusal := diag.New(diag.Invalid, diag.Span{}, "%s would get values of a PERSONAL attribute, and is not masked", phrase.Name(name))
-	if a.ID < schema.FirstAttrID {
-		return refusal.WithHint("%s cannot be PERSONAL; store the values in another attribute", name)
-	}
-	return refusal.WithHint("an administrator masks it with ALTER ATTRIBUTE %s PERSONAL, or publishes the values with ALTER ATTRIBUTE %[1]s NOT PERSONAL", phrase.Name(name))
+	return write.CheckPersonalCopy(a, diag.Span{})
 }
 
 // checkPersonalColumn is checkPersonalCopy for a column of any table.
@@ -52,11 +49,27 @@ func (x *execution) checkPersonalColumn(t *write.Target, name string) error {
 	if t.IsContacts() {
 		return x.checkPersonalCopy(t.Schema, name)
 	}
-	if t.Event == nil || !x.tracksPersonalValues() {
+	return x.refuseUnmasked(phrase.Name(name))
+}
+
+// refuseUnmasked refuses to store PERSONAL values in a column that is no attribute.
+func (x *execution) refuseUnmasked(column string) error {
+	if !x.tracksPersonalValues() {
 		return nil
 	}
-	return diag.New(diag.Invalid, diag.Span{}, "%s would get values of a PERSONAL attribute, and no property is masked", phrase.Name(name)).
-		WithHint("to publish the values, store them in an attribute that is declared NOT PERSONAL, and copy that")
+	return diag.New(diag.Invalid, diag.Span{}, "%s would get values of a PERSONAL attribute, and only attributes are masked", column).
+		WithHint("to publish the values, store them in an attribute that is declared NOT PERSONAL, and use that")
+}
+
+// checkPersonalProps checks the properties that a send computes for each contact.
+func (x *execution) checkPersonalProps(sch *schema.Schema, p *write.SendPlan) error {
+	mask := policy.MaskOf(sch)
+	for _, prop := range p.RowProps {
+		if mask != nil && mask.CheckPlan(p.Rows.InputsOf(p.Rows.Items[prop.Item])) != nil {
+			return x.refuseUnmasked(phrase.Name(p.Event.Name) + "." + phrase.Name(prop.Prop.Name))
+		}
+	}
+	return nil
 }
 
 // followPersonalValues checks the assignments of an UPDATE that runs as a scan, and marks the attributes that it is to create.

@@ -1,15 +1,13 @@
 package api
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 
-	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/campaign/send"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -49,17 +47,7 @@ func (x *execution) boundSend(stmt *ast.TrackContacts, sch *schema.Schema, opt b
 	if err != nil {
 		return nil, err
 	}
-	return p, x.policy(sch).Permit(p.Rows)
-}
-
-// warnOfPersonalProps says which properties get values of PERSONAL attributes, since no mask covers a property.
-func (x *execution) warnOfPersonalProps(sch *schema.Schema, p *write.SendPlan) {
-	mask := policy.MaskOf(sch)
-	for _, prop := range p.RowProps {
-		if mask.CheckPlan(p.Rows.InputsOf(p.Rows.Items[prop.Item])) != nil {
-			x.warnOf(fmt.Sprintf("%s.%s gets a PERSONAL value, and everybody who may read events sees it", phrase.Name(p.Event.Name), phrase.Name(prop.Prop.Name)))
-		}
-	}
+	return p, cmp.Or(x.policy(sch).Permit(p.Rows), x.checkPersonalProps(sch, p))
 }
 
 func (x *execution) sendRunner() send.Runner {
@@ -87,10 +75,6 @@ func (x sendCaller) CountWritten(done node.Written, rejected int) { x.countWrite
 func (x sendCaller) Message(text string) error { return x.to.Message(text) }
 
 func (x sendCaller) Warn(text string) { x.warnOf(text) }
-
-func (x sendCaller) WarnOfPersonalProps(sch *schema.Schema, p *write.SendPlan) {
-	x.warnOfPersonalProps(sch, p)
-}
 
 // PartialError is partialError for a send, whose repetition gives nobody a second event.
 func (sendCaller) PartialError(err error, stored uint64) error {

@@ -215,10 +215,11 @@ func TestASendUnderMasksAndRoles(t *testing.T) {
 	_, err := do(withToken(t, root.Session, "i ROLES ingest ON shop"), "TRACK planned FOR contacts WHERE TRUE ID 'x'")
 	wantCode(t, err, diag.Forbidden)
 	root.shows("DESCRIBE EVENT planned", "there is no event planned")
-	got := root.warnings("TRACK planned FOR contacts WHERE email IS NOT NULL ID 'x' (a = upper(email), b = place, c = ntile(2, n))")
-	if !strings.Contains(got, "planned.a gets a PERSONAL value") || !strings.Contains(got, "planned.b gets") || strings.Contains(got, "planned.c") {
-		t.Errorf("the warnings are %s", got)
+	for _, value := range []string{"upper(email)", "place"} {
+		root.shows("TRACK planned FOR contacts WHERE TRUE ID 'x' (a = "+value+")", "planned.a would get values of a PERSONAL attribute")
 	}
+	root.shows("DESCRIBE EVENT planned", "there is no event planned")
+	root.run("TRACK planned FOR contacts WHERE email IS NOT NULL ID 'x' (c = ntile(2, n))")
 }
 
 func TestASendMovesLiveSegments(t *testing.T) {

@@ -57,6 +57,11 @@ func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt 
 			return nil, nil, err
 		}
 	}
+	if stmt.Into != nil && x.tracksPersonalValues() {
+		if err := write.CheckPersonalMapping(stmt.Copy(), sch); err != nil {
+			return nil, nil, err
+		}
+	}
 	// This sets an option that older nodes do not know, so it waits for the cluster's version.
 	if x.node.NeedVersion(catalog.VersionOfSourceOptions) == nil {
 		source.FollowTable(d, old, sch)

@@ -34,7 +34,9 @@ type Caller interface {
 	MaySend(sch *schema.Schema) bool
 	MayReadChoices(sch *schema.Schema, channel string) bool
 
-	// BindTriggers binds the send and the triggers of a plan. It stores nothing.
+	// CheckSend binds the send of a plan, and refuses one that would copy PERSONAL values into its events.
+	CheckSend(p *Plan) error
+	// BindTriggers binds the triggers of a plan. It stores nothing.
 	BindTriggers(p *Plan) ([]*catalog.TriggerChange, error)
 	// OpenFeed begins the feed that a trigger reads, sets the trigger's position, and returns the schema that has the feed.
 	OpenFeed(ctx context.Context, sch *schema.Schema, t *catalog.TriggerChange) (*schema.Schema, error)

@@ -71,6 +71,9 @@ func (r Runner) preview(ctx context.Context, c Stored) error {
 		return err
 	}
 	groups, err := p.Preview(ctx)
+	if err == nil {
+		err = r.checkSend(*p)
+	}
 	if err != nil {
 		return err
 	}
@@ -107,6 +110,9 @@ func (r Runner) plan(ctx context.Context, c Stored, ch *catalog.CampaignChange, 
 	trial := *p
 	trial.Schema, err = p.WithEventTypes(p.Schema)
 	if err == nil {
+		err = r.Caller.CheckSend(&trial)
+	}
+	if err == nil {
 		_, err = r.Caller.BindTriggers(&trial)
 	}
 	if err == nil && c.State == catalog.CampaignDraft {
@@ -124,6 +130,15 @@ func (r Runner) plan(ctx context.Context, c Stored, ch *catalog.CampaignChange, 
 		r.Caller.Warn(fmt.Sprintf("the channel %s has no receiver, so nothing is handed over; the events %s have the recipients", c.Channels[0], PlanEvent))
 	}
 	return r.awaitPlan(ctx, ch.Next)
+}
+
+// checkSend checks what a plan would store, under a copy of the schema.
+func (r Runner) checkSend(p Plan) (err error) {
+	p.Schema, err = p.WithEventTypes(p.Schema)
+	if err != nil {
+		return err
+	}
+	return r.Caller.CheckSend(&p)
 }
 
 // checkReview compares the option if_recipients, and returns the census that this has taken, or nil.

@@ -116,7 +116,7 @@ func (im *Import) draftNames(d *decision) (err error) {
 
 func newFields(p *write.MappingPlan) (out []write.Field) {
 	for _, a := range p.NewAttrs {
-		out = append(out, write.Field{Name: a.Name, Type: a.Type})
+		out = append(out, write.Field{Name: a.Name, Type: a.Type, Personal: a.Personal})
 	}
 	for _, c := range p.NewColumns {
 		out = append(out, write.Field{Name: c.Name, Type: c.Type})

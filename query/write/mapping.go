@@ -138,6 +138,9 @@ func mapping(m *mapper, sch *schema.Schema) (*MappingPlan, error) {
 	if err := m.versionTime(); err != nil {
 		return nil, err
 	}
+	if err := m.followPersonalColumns(); err != nil {
+		return nil, err
+	}
 	m.settleEventID()
 	if i := slices.IndexFunc(assigns, func(a ast.Assign) bool { return ast.Dotted(a.Name.Parts) == "time" }); i >= 0 && m.out.EventID != nil {
 		m.out.IDCheck = idCheckOf(m.out.Event, assigns[i].X, assigns)

@@ -44,7 +44,6 @@ type Caller interface {
 
 	Message(text string) error
 	Warn(text string)
-	WarnOfPersonalProps(sch *schema.Schema, p *write.SendPlan)
 	// PartialError adds to an error how many events were stored before it.
 	PartialError(err error, stored uint64) error
 }
@@ -78,7 +77,6 @@ func (r Runner) Run(ctx context.Context, stmt *ast.TrackContacts, sch *schema.Sc
 			return err
 		}
 	}
-	r.Caller.WarnOfPersonalProps(sch, p)
 	if p.Interdependent() {
 		p.HideEffects(r.recordedEvents(sch))
 	}

@@ -10,6 +10,8 @@ type Field struct {
 	Name string
 	Type schema.Type
 	Form schema.Form `json:",omitzero"`
+	// Personal says that a new attribute is computed from personal values.
+	Personal bool `json:",omitempty"`
 	// Codes says that the values are digits with leading zeros, as postcodes are. Only these turn an inferred INT into a TEXT.
 	Codes bool `json:",omitempty"`
 	// Declared says that the user has asked for the type. A column of a look-up, which no statement alters, then widens to it.

@@ -39,6 +39,7 @@ func Statements(d catalog.Definitions, opt Options) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		s := &script{Definitions: d, Options: opt, yield: yield, parameters: map[string]bool{}}
 		s.base()
+		s.freePersonalNames()
 		s.attributes()
 		s.eventTypes()
 		s.tables()

@@ -33,6 +33,27 @@ func (s *script) base() {
 	s.statement("USE ", name(s.Schema.Name))
 }
 
+// freePersonalNames writes the names that PERSONAL attributes have left behind. A stand-in takes each and gives it up again. So the
+// statements drop nothing of a base that has such an attribute by now, even if a client goes on after their errors.
+func (s *script) freePersonalNames() {
+	free := slices.DeleteFunc(slices.Clone(s.Schema.PersonalNames), func(name string) bool {
+		_, isTaken := s.Schema.Attr(name)
+		return isTaken
+	})
+	if len(free) == 0 {
+		return
+	}
+	const standIn = "former_personal_attribute"
+	s.comment("PERSONAL attributes had these names, so the next attributes with them are PERSONAL too.")
+	s.statement("CREATE ATTRIBUTE ", standIn, " TEXT PERSONAL")
+	for _, former := range free {
+		s.statement("RENAME ATTRIBUTE ", standIn, " TO ", name(former))
+		s.statement("RENAME ATTRIBUTE ", name(former), " TO ", standIn)
+	}
+	s.statement("ALTER ATTRIBUTE ", standIn, " NOT PERSONAL")
+	s.statement("DROP ATTRIBUTE ", standIn)
+}
+
 func (s *script) attributes() {
 	for _, a := range s.Schema.Attrs {
 		with := fieldOptions(a.DisplayName, a.Inferred)
