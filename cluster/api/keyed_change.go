@@ -65,6 +65,13 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 		return err
 	}
 	bindAndRun := func(x *execution, ctx context.Context, stmt S, sch *schema.Schema) error {
+		if deletion, ok := ast.Stmt(stmt).(*ast.DeleteEvents); ok {
+			spared, err := write.SparingUnseen(deletion, sch, func(event string) (bool, error) { return x.hasFutureEvents(ctx, sch, event) })
+			if err != nil {
+				return err
+			}
+			stmt = ast.Stmt(spared).(S)
+		}
 		c, err := choose(x, stmt, sch, x.bindOptions(sch))
 		if err != nil {
 			return err
@@ -85,6 +92,18 @@ func conditionalHandler[S ast.Stmt, Plan any](rule policy.Rule, bindScan func(*e
 		})
 	}
 	return handler[S]{rule: rule, check: check, run: run, checkAtPrepare: true, readsFirst: true}
+}
+
+func (x *execution) hasFutureEvents(ctx context.Context, sch *schema.Schema, event string) (found bool, _ error) {
+	q, err := x.planWriteQuery(write.FutureEvents(event), sch, x.bindOptions(sch))
+	if err != nil {
+		return false, err
+	}
+	err = x.scanRows(ctx, q, func([]schema.Value) error {
+		found = true
+		return nil
+	})
+	return found, err
 }
 
 func isPlainChange(stmt ast.Stmt, sch *schema.Schema) bool {

@@ -80,14 +80,13 @@ func (c *compiler) deleteEvents(s *ast.DeleteEvents) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if untilClock := src.rows; s.TakesFuture() {
-		src.rows = func(clock int64) []*env {
-			all := untilClock(math.MaxInt64)
-			for _, en := range all {
-				en.clock = clock
-			}
-			return all
+	untilClock := src.rows
+	src.rows = func(clock int64) []*env {
+		all := untilClock(math.MaxInt64)
+		for _, en := range all {
+			en.clock = clock
 		}
+		return all
 	}
 	found, err := c.match(s.Where, src, c.clock)
 	if err != nil {

@@ -83,15 +83,3 @@ func boundsTime(filter Expr) bool {
 	}
 	return false
 }
-
-// TakesFuture says whether a deletion also removes matching events that are later than the clock. It does not if its condition has a
-// window or reads other events: these end at the clock, so NOT time WITHIN 30d would hold for all that is yet to come.
-func (s *DeleteEvents) TakesFuture() bool {
-	takes := true
-	Walk(s.Where, func(x Expr) bool {
-		_, isWindow := x.(*InWindow)
-		takes = takes && !isWindow && Selectors(x) == nil && QueryOf(x) == nil
-		return takes
-	})
-	return takes
-}

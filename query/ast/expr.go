@@ -17,7 +17,9 @@ type Span = diag.Span
 type Ident struct {
 	Name   string
 	Quoted bool // written as "…": never a keyword, printed quoted if it must be
-	At     Span
+	// WithFuture marks the table of a deletion, whose rows include the events later than the clock. No text has it.
+	WithFuture bool
+	At         Span
 }
 
 // Expr is a condition or an expression: one sum type, because every expression may stand where a

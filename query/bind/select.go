@@ -146,6 +146,7 @@ func (b *binder) from(q *plan.Query, n ast.Ident) error {
 	case r.Event != nil:
 		q.From = r.Event.ID
 		q.KeepFrom = b.keptFrom(r.Event)
+		q.WithFuture = n.WithFuture && !HasOlderDefaults(b.tables)
 		b.scope = b.eventScope([]*schema.EventType{r.Event}, true)
 		b.scope.Row = &names.Row{Name: r.Name, Event: r.Event}
 	}

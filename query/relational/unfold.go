@@ -46,6 +46,7 @@ func (p *planner) unfold(piece *Scan, ordered bool) Operator {
 	u := newUnfolder(p)
 	u.rows = &Scan{Query: &plan.Query{
 		Base: q.Base, Schema: q.Schema, Clock: q.Clock, Zone: q.Zone, From: q.From, KeepFrom: q.KeepFrom, Where: q.Where, Limit: -1, MaxBytes: q.MaxBytes,
+		WithFuture: q.WithFuture,
 	}}
 	u.op = u.rows
 	valueOf := u.read

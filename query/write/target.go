@@ -69,6 +69,7 @@ func ChangedRows(stmt ast.Stmt) *ast.Select {
 		rows = ast.Select{From: ast.Ident{Name: bind.ContactsTable, At: s.At}, As: s.As, Where: s.Where}
 	case *ast.DeleteEvents:
 		rows = ast.Select{From: s.From, As: s.As, Where: s.Where}
+		rows.From.WithFuture = true
 	}
 	if returning := ast.ReturningOf(stmt); returning != nil {
 		rows.Items = slices.Clip(returning.Items)

@@ -273,7 +273,7 @@ func DeleteEvents(s *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*p
 	if err != nil {
 		return nil, err
 	}
-	q.WithFuture = s.TakesFuture() && !bind.HasOlderDefaults(opt.Tables)
+	q.WithFuture = !bind.HasOlderDefaults(opt.Tables)
 	return q, nil
 }
 

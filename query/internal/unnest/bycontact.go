@@ -11,7 +11,7 @@ import (
 // overContacts writes a SELECT of events with GROUP BY contact as one of contacts, which is plain: each total becomes an aggregate of
 // the contact's events. It returns nil if there are no such words for it. The SELECT has no aliases in its clauses.
 func (f *flattener) overContacts(s *ast.Select) *ast.Select {
-	if s.From.Name == contactsTable || len(s.Group) != 1 || s.Qualify != nil || s.Limit != nil || slices.ContainsFunc(s.Items, isStar) {
+	if s.From.Name == contactsTable || s.From.WithFuture || len(s.Group) != 1 || s.Qualify != nil || s.Limit != nil || slices.ContainsFunc(s.Items, isStar) {
 		return nil
 	}
 	t := byContact{flattener: f, table: s.From, filter: withoutTable(s.Where, s.From)}
