@@ -39,6 +39,9 @@ func (x *execution) deleteContact(ctx context.Context, stmt *ast.DeleteContact) 
 	if err != nil {
 		return err
 	}
+	if err := x.refuseMentioned(ctx, sch, ids, attrs); err != nil {
+		return err
+	}
 	former, err := x.findFormerIDs(ctx, sch, ids)
 	if err != nil {
 		return err
@@ -73,6 +76,9 @@ func (x *execution) eraseContacts(ctx context.Context, stmt *ast.DeleteContacts,
 	}
 	rows, err := x.rowsToErase(ctx, q, sch, precondition)
 	if err != nil {
+		return err
+	}
+	if err := x.refuseMentioned(ctx, sch, firstKeys(rows), attrs); err != nil {
 		return err
 	}
 	var total node.Written

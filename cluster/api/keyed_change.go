@@ -157,7 +157,7 @@ type keyedChange struct {
 	// isOnePage says that the statement cannot be written in pages. A page would read the writes of those before it, or RETURNING holds
 	// all rows anyway.
 	isOnePage bool
-	erases    bool // each page costs a snapshot
+	erasure   *ast.DeleteContacts // nil without NOW; each page costs a snapshot
 
 	scan func(ctx context.Context, where ast.Expr) error // runs the plain form with another condition
 }
@@ -174,8 +174,8 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 		return nil, err
 	}
 	c.isOnePage = c.returning != nil
-	if deletion, ok := stmt.(*ast.DeleteContacts); ok {
-		c.erases = deletion.Now
+	if deletion, ok := stmt.(*ast.DeleteContacts); ok && deletion.Now {
+		c.erasure = deletion
 	}
 	changed := write.ChangedRows(stmt)
 	find := t.SelectKeys(ast.JoinedTo(stmt), changed.Where, nil)
@@ -320,8 +320,9 @@ func (c *keyedChange) changeFound(ctx context.Context) (shown [][]schema.Value, 
 	case c.isOnePage:
 		together = found.rows.Len()
 		err = cmp.Or(checkKeyedRows(found.count()), c.checkReturned(c.returning, found.count()))
-	case c.erases:
+	case c.erasure != nil:
 		together = maxKeyedRows
+		err = c.refuseMentionedInPages(ctx, found, together)
 	}
 	if err != nil {
 		return nil, err

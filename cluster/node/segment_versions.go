@@ -3,10 +3,9 @@ package node
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/cluster/internal/mention"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -31,16 +30,14 @@ func (n *Node) DropVersions(ctx context.Context, base schema.BaseID, drop func(*
 
 // DropVersionsQuoting drops the earlier versions whose conditions have one of some texts as a value, in any case.
 func (n *Node) DropVersionsQuoting(ctx context.Context, base schema.BaseID, texts []string) error {
-	literals := make([]string, len(texts))
-	for i, text := range texts {
-		literals[i] = lex.Quote(strings.ToLower(text), '\'')
-	}
+	values := mention.Of(texts)
 	quotes := func(condition string) bool {
-		condition = strings.ToLower(condition)
-		return slices.ContainsFunc(literals, func(literal string) bool { return strings.Contains(condition, literal) })
+		_, found := values.WithoutInLiterals(condition)
+		return found
 	}
 	_, err := n.DropVersions(ctx, base, func(version *schema.Segment) bool {
-		return quotes(version.Text) || slices.ContainsFunc(version.Parts, func(p schema.Part) bool { return quotes(p.Text) })
+		_, isDescribed := values.Without(version.Description)
+		return isDescribed || quotes(version.Text) || slices.ContainsFunc(version.Parts, func(p schema.Part) bool { return quotes(p.Text) })
 	})
 	return err
 }

@@ -187,27 +187,47 @@ func (s *script) segments() {
 func (s *script) segment(seg *schema.Segment) {
 	s.noteRefusal("definition of "+name(seg.Name), s.segmentRefusal(seg))
 	s.noteOlderTimes(seg)
+	switch {
+	case seg.IsChannel():
+		s.channel(seg)
+	case seg.Static():
+		s.comment("Its members are data, and are not here. Fill it before anything relies on NOT IN SEGMENT.")
+		s.statement("CREATE ", definition(seg, "()"))
+	default:
+		s.statement("CREATE ", definition(seg, ""))
+	}
+}
+
+// Replacement returns the statement that defines a segment, a named value or the consent of a channel again. A static segment keeps its
+// members, and forgets where they came from.
+func Replacement(seg *schema.Segment) string {
+	if seg.IsChannel() {
+		return "ALTER CHANNEL " + name(seg.Name) + " CONSENT (" + seg.Text + ")"
+	}
+	return "CREATE OR REPLACE " + definition(seg, "AS IN SEGMENT "+name(seg.Name))
+}
+
+// definition returns what follows CREATE. members is for a static segment.
+func definition(seg *schema.Segment, members string) string {
 	var with options
 	with.addText(ast.OptionDescription, seg.Description)
 	if len(seg.Labels) > 0 {
 		with.add(ast.OptionLabels, list(seg.Labels, text))
 	}
 	with.addText(ast.OptionDisplayName, seg.DisplayName)
+	kind, body := "SEGMENT", "AS "+Condition(seg)
 	switch {
-	case seg.IsChannel():
-		s.channel(seg)
 	case seg.Value:
-		s.statement("CREATE ATTRIBUTE ", name(seg.Name), " AS ", seg.Text, with.clause())
+		kind = "ATTRIBUTE"
 	case seg.Static():
-		s.comment("Its members are data, and are not here. Fill it before anything relies on NOT IN SEGMENT.")
-		s.statement("CREATE STATIC SEGMENT ", name(seg.Name), " ()", with.clause())
+		kind, body = "STATIC SEGMENT", members
 	case seg.Waterfall():
-		s.statement("CREATE WATERFALL ", name(seg.Name), " AS ", Condition(seg), with.clause())
+		kind = "WATERFALL"
 	case seg.Live():
-		s.statement("CREATE LIVE SEGMENT ", name(seg.Name), " AS ", seg.Text, " REFRESH EVERY ", calendar.FormatDuration(seg.Refresh), with.clause())
-	default:
-		s.statement("CREATE SEGMENT ", name(seg.Name), " AS ", seg.Text, with.clause())
+		kind = "LIVE SEGMENT"
+		body += " REFRESH EVERY " + calendar.FormatDuration(seg.Refresh)
 	}
+	return kind + " " + name(seg.Name) + " " + body + with.clause()
 }
 
 // Condition returns what stands after AS in the definition of a segment or a waterfall.
