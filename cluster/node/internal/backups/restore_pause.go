@@ -2,7 +2,6 @@ package backups
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -31,22 +30,13 @@ func (rs *Restorer) pauseTriggers(ctx context.Context) error {
 
 // pauseTriggersOf returns the statements that undo it.
 func (rs *Restorer) pauseTriggersOf(ctx context.Context, sch *schema.Schema) (resume []string, _ error) {
-	for _, t := range rs.cat.Triggers(sch.Base) {
-		if t.Paused && !t.Resend {
-			continue
-		}
-		change := &catalog.TriggerChange{Name: t.Name}
-		if !t.Paused && rs.cat.ClusterVersion() >= catalog.VersionOfTriggerOptions {
-			change.Reason = pausedByRestore
-		}
-		if err := rs.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpPauseTrigger, Name: sch.Name, Base: sch.Base, Trigger: change}); err != nil {
-			return nil, fmt.Errorf("pause the trigger %s of the base %s: %w", t.Name, sch.Name, err)
-		}
-		if statement := resumeStatement(senderOf(rs.cat, t)); !t.Paused && !slices.Contains(resume, statement) {
+	ran, err := rs.cat.PauseTriggers(ctx, sch, pausedByRestore, rs.host.ProposeCatalog)
+	for _, t := range ran {
+		if statement := resumeStatement(senderOf(rs.cat, t)); !slices.Contains(resume, statement) {
 			resume = append(resume, statement)
 		}
 	}
-	return resume, nil
+	return resume, err
 }
 
 func resumeStatement(subject catalog.Subject) string {

@@ -3,10 +3,8 @@ package delivery
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/wait"
 )
 
@@ -47,21 +45,12 @@ func (d *Manager) pauseTriggers(ctx context.Context) error {
 	if err := d.host.SyncCatalog(ctx); err != nil {
 		return err
 	}
-	all := d.cat.AllTriggers()
-	for _, t := range all {
-		sch := d.cat.BaseByID(t.Base)
-		if sch == nil || t.Paused && !t.Resend {
-			continue
-		}
-		ch := &catalog.TriggerChange{Name: t.Name}
-		if !t.Paused && d.cat.ClusterVersion() >= catalog.VersionOfTriggerOptions {
-			ch.Reason = pausedAtStart
-		}
-		if err := d.ChangeTrigger(ctx, sch, catalog.OpPauseTrigger, ch); err != nil {
-			return fmt.Errorf("the trigger %s of the base %s could not be paused: %w", t.Name, sch.Name, err)
+	for _, sch := range d.cat.Bases() {
+		if _, err := d.cat.PauseTriggers(ctx, sch, pausedAtStart, d.host.ProposeCatalog); err != nil {
+			return err
 		}
 	}
-	d.cfg.Logger.Warn("all triggers are paused, as --pause-triggers asks; RESUME TRIGGER lets one go on", "triggers", len(all))
+	d.cfg.Logger.Warn("all triggers are paused, as --pause-triggers asks; RESUME TRIGGER lets one go on", "triggers", len(d.cat.AllTriggers()))
 	close(d.serving)
 	return nil
 }
