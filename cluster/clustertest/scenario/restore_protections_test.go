@@ -358,3 +358,18 @@ func TestChannelThatComesBackHasTheRefusalsOfAllChannels(t *testing.T) {
 	waysBack["rollback"](f, with)
 	f.answers("SELECT id FROM contacts WHERE REACHABLE BY news ORDER BY id", "a", "twin")
 }
+
+func TestRestoreOfAnOlderBackupNamesWhatAnyEventChanges(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	f := newRestoringAtVersion11(t)
+	f.do("CREATE EVENT mailed; CREATE LIVE SEGMENT fine AS ok; CREATE SEGMENT active AS DID ANY EVENT; CREATE SEGMENT idle AS NOT IN SEGMENT active")
+	f.do("CREATE TRIGGER hello ON SEGMENT fine ENTERED" + f.to + " WITH (record = mailed)")
+	older := f.backUpBase("")
+	f.finalize()
+	for backup, want := range map[string]bool{older: true, f.backUpBase(""): false} {
+		warnings := strings.Join(f.restore(node.OnlineRestore{Backup: backup, As: fmt.Sprint("copy_", want)}).Warnings, "\n")
+		if strings.Contains(warnings, "passive events of mailed") != want || strings.Contains(warnings, ": active, idle") != want {
+			t.Errorf("older is %v, and the warnings are %s", want, warnings)
+		}
+	}
+}

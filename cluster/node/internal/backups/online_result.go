@@ -3,10 +3,13 @@ package backups
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/watch"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/write"
 )
 
 // unrecordedNoes is the warning of a restore that has only the ledger to go by.
@@ -18,6 +21,7 @@ func (o *onlineRestore) result() RestoredBase {
 	o.describeTriggers(&done)
 	o.describeSources(&done)
 	o.describeConsents(&done)
+	o.describeChangedDefinitions(&done)
 	done.Warnings = slices.Concat(done.Warnings, o.protector.notes, o.source.selected.Warnings)
 	if o.original != nil && o.replaces == 0 {
 		done.warn("this is a copy of %s: unsubscribes there do not reach it, and its triggers would mail the same people", phrase.Name(o.original.Name))
@@ -32,6 +36,18 @@ func (o *onlineRestore) result() RestoredBase {
 		done.warn(unrecordedNoes)
 	}
 	return done
+}
+
+// describeChangedDefinitions says of a backup from before catalog.VersionOfSafeDefaults what the upgrade has said of the running bases.
+func (o *onlineRestore) describeChangedDefinitions(done *RestoredBase) {
+	restored := o.cat.BaseByID(o.target.Base)
+	if restored == nil || o.source.cat.ClusterVersion() >= catalog.VersionOfSafeDefaults || o.cat.ClusterVersion() < catalog.VersionOfSafeDefaults {
+		return
+	}
+	if changed := write.ChangedByPassiveEvents(restored); changed != nil {
+		done.warn("ANY EVENT now leaves out the passive events of %s, so these definitions may have other members than at the backup, which fires no trigger: %s",
+			strings.Join(names.NewlyPassive(restored), ", "), strings.Join(changed, ", "))
+	}
 }
 
 func (o *onlineRestore) describeKeptChoices() string {
