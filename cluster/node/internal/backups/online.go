@@ -64,7 +64,6 @@ type onlineRestore struct {
 	consents     ConsentChanges
 	publishedAt  int64 // ms; no later than the first write to the new base
 	hasAllNoes   bool  // the consents of all channels were compared with those of original
-	keepsLonger  bool  // an event type has a longer KEEP than in the backup
 }
 
 // publishAttempts is how often a restore catches up with the erasures that came meanwhile.
@@ -193,9 +192,6 @@ func (o *onlineRestore) options(lineage schema.Lineage) schema.BaseOptions {
 func (o *onlineRestore) propose(ctx context.Context, op catalog.Op, ch catalog.RestoreChange) error {
 	cmd := &catalog.Command{Op: op, Base: o.target.Base, NewName: o.job.As, Restore: &ch}
 	if op == catalog.OpPublishRestore { // it brings the last refusals, and the groups may still lack the earlier ones
-		cmd.Operation = silentReplay()
-	}
-	if op == catalog.OpInstallRestore && o.keepsLonger { // it repeats a change that triggers have seen
 		cmd.Operation = silentReplay()
 	}
 	return o.host.ProposeCatalog(ctx, cmd)

@@ -22,7 +22,6 @@ func (o *onlineRestore) keepLongerRetention() {
 		case restored.Keep != 0 && present.Keep > restored.Keep:
 			o.protector.note("the event %s still has %s, though the backup has %s; ALTER EVENT … KEEP changes that", name, describeKeep(present), describeKeep(restored))
 			restored.Keep = present.Keep
-			o.keepsLonger = true
 		default:
 			o.protector.note("the event %s has %s as in the backup, instead of %s; ALTER EVENT … KEEP changes that", name, describeKeep(restored), describeKeep(present))
 		}

@@ -102,6 +102,9 @@ func (c *Copy) Add(index int, data *engine.Shard, tracked *live.Shard) error {
 	s := &source{index: index}
 	var definitions uint64
 	if tracked != nil && tracked.Feed() != nil {
+		if err := tracked.LengthenRetention(c.To); err != nil {
+			return err
+		}
 		if c.merges() { // shards that become one need one clock
 			if _, err := tracked.Command(live.Tick(), max(c.Taken, tracked.Clock())); err != nil {
 				return err
@@ -145,12 +148,7 @@ func (c *Copy) schemaOf(data *engine.Shard, hasDefinitions bool) (*schema.Schema
 	sch.Name = c.To.Name
 	sch.Options = c.To.Options
 	// The new base may keep events longer, and its shards must delete none of those before they get the catalog's schema.
-	for i := range sch.Events {
-		ev := &sch.Events[i]
-		if kept, exists := c.To.EventByID(ev.ID); exists && ev.Keep != 0 {
-			ev.Keep = max(ev.Keep, kept.Keep)
-		}
-	}
+	sch.LengthenRetention(c.To)
 	return sch, nil
 }
 
