@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -191,4 +192,37 @@ func TestLiveSegmentOfValuesOfNoEvents(t *testing.T) {
 	f.receives(1, "new:entered")
 	f.do("TRACK cart FOR 'new' (sku = 'z')")
 	f.receives(2, "new:left")
+}
+
+func TestWatchKeepsATransitionFromTheNextHolderOfItsID(t *testing.T) {
+	t.Parallel()
+	f := newTriggered(t)
+	f.do("CREATE ATTRIBUTE city TEXT; CREATE LIVE SEGMENT big AS age > 100")
+	sch, _ := f.node.Schema("shop")
+	big, _ := sch.Segment("big")
+	city, _ := sch.Attr("city")
+	watch, err := f.node.Subscribe(t.Context(), sch, node.SubscribeOptions{Segments: []schema.SegmentID{big.ID}, Fields: []schema.AttrID{city.ID}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer watch.Close()
+	f.do("UPSERT CONTACT 'x' SET age = 101, city = 'Oslo'; DELETE CONTACT 'x'; UPSERT CONTACT 'x' SET age = 102, city = 'Rome'")
+	transitions, err := watch.Poll(t.Context(), 10)
+	if err != nil {
+		t.Fatal(err)
+	}
+	items, _ := bind.ParseFields("upper(city) AS big")
+	computed, err := f.node.ComputeTransitionFields(t.Context(), sch.Base, transitions, func(sch *schema.Schema) (*plan.Query, error) {
+		return bind.Fields(items, sch, bind.Options{Clock: f.node.Clock(sch)})
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for i, tr := range transitions {
+		got = append(got, fmt.Sprintf("%v:%s:%s", tr.Entered, tr.Fields[0].S, computed[i].Values[0].S))
+	}
+	if want := "true:: false:: true:Rome:ROME"; strings.Join(got, " ") != want {
+		t.Errorf("the transitions are %v, want %s", got, want)
+	}
 }
