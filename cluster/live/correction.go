@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -30,7 +31,7 @@ const DerivationOfSpellings = 7
 
 // DerivationOfSafeDefaults is the first derivation under which ANY EVENT leaves out all passive events, and a birthday without a year
 // has no age.
-const DerivationOfSafeDefaults = 8
+const DerivationOfSafeDefaults = incremental.DerivationOfLeaps
 
 var corrections = [...]int{DerivationOfRounding, DerivationOfMails, DerivationOfSpellings, DerivationOfSafeDefaults}
 

@@ -2,10 +2,8 @@ package live_test
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/engine/incremental/transition"
@@ -109,15 +107,6 @@ func (w *walk) operate() {
 	}
 }
 
-// followsTheCalendar matches a duration in months, quarters or years, and a function of the clock.
-var followsTheCalendar = regexp.MustCompile(`\d(mo|q|y)\b|local_|\(now\(\)`)
-
-// changesAtMidnight matches a condition that reads the current day.
-var changesAtMidnight = regexp.MustCompile(`(?i)\b(today|yesterday)\b`)
-
-// searchedDays is how many days of a leap are searched for the due time of such a condition.
-const searchedDays = 128
-
 // checkDue holds what time alone has just brought to the oracle: at its due instant it was true, and a ms before it was not.
 // It leaves out so many earlier transitions, since a clock that was set back passes their stamps again.
 func (b *base) checkDue(since int64, earlier int) {
@@ -126,21 +115,12 @@ func (b *base) checkDue(since int64, earlier int) {
 		if !seg.Live() || b.relative[seg.ID] || b.computed[seg.ID] || b.movesInSteps(seg) || b.hasTooManyDecimals(seg) {
 			continue
 		}
-		// See TestKnownIssueDueAfterDowntime. Even then, the due time must lie within the leap.
-		mayBeInexact := b.now-since > day && followsTheCalendar.MatchString(seg.Text)
 		for id, moves := range b.recorded[seg.ID] {
 			last := moves[len(moves)-1]
 			if last.cause != transition.Time || last.stamp != b.now || last.number < earlier || last.due <= since+1000 && (last.due > since || b.wentBack) {
 				continue
 			}
-			if mayBeInexact && last.due > since && last.due <= b.now {
-				continue
-			}
 			wants := map[int64]bool{last.due - 1: !last.entered, last.due: last.entered}
-			// The same known issue: a transition from before the searched days gets the first of them. It is still true by then.
-			if b.now-last.due >= searchedDays*day-time.Hour.Milliseconds() && changesAtMidnight.MatchString(seg.Text) {
-				delete(wants, last.due-1)
-			}
 			for clock, want := range wants {
 				members, undecided, err := b.oracle.Members(b.parsed[seg.Text], clock)
 				if err == nil && len(undecided) == 0 && (last.due <= since || slices.Contains(members, id) != want) {

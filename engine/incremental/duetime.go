@@ -49,7 +49,7 @@ const (
 	// shortStep is the imprecision, in ms, that is accepted to avoid a sweep.
 	shortStep = 1000
 	// After days of downtime a segment has had many templates. These limit the templates examined, and the extra chunk
-	// sweeps between their changes. Beyond the limits a due time is later than the true one.
+	// sweeps between their changes. Beyond the limits a due time is later than the true one, which redateLeap corrects.
 	maxPastTemplates = 128
 	maxPastSweeps    = 128
 )

@@ -228,6 +228,7 @@ func (t *Tracker) Advance(to int64) {
 	t.clock = to
 	if from < to && len(r.moves) > 0 {
 		t.assignDueTimes(from, t.appendCrossings(t.passed, crowded, from), swept)
+		t.redateLeap(from)
 	}
 	t.record()
 	t.passed = t.passed[:0]
