@@ -1,6 +1,9 @@
 package schema
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // MaxPersonalNames bounds Schema.PersonalNames. Beyond it the oldest are forgotten.
 const MaxPersonalNames = MaxAttributes
@@ -21,9 +24,11 @@ func (s *Schema) ReleaseName(a Attribute) {
 	s.PersonalNames = append([]string(nil), names[max(0, len(names)-MaxPersonalNames):]...)
 }
 
-// TakeName gives an attribute that has just got its name what it inherits from the previous holder.
+// TakeName makes an attribute PERSONAL that has just got the name of one, present or former, in whatever letters. Loads take Phone for phone.
 func (s *Schema) TakeName(a *Attribute) {
-	if slices.Contains(s.PersonalNames, a.Name) {
+	folded := foldedName(a.Name)
+	isAlike := func(name string) bool { return foldedName(name) == folded }
+	if slices.ContainsFunc(s.PersonalNames, isAlike) || slices.ContainsFunc(s.Attrs, func(other Attribute) bool { return other.Personal && isAlike(other.Name) }) {
 		a.SetPersonal()
 	}
 }
@@ -32,3 +37,7 @@ func (s *Schema) TakeName(a *Attribute) {
 func (s *Schema) TracksPersonalValues() bool {
 	return len(s.PersonalNames) > 0 || slices.ContainsFunc(s.Attrs, func(a Attribute) bool { return a.Published })
 }
+
+var separators = strings.NewReplacer(" ", "", "-", "", "_", "")
+
+func foldedName(name string) string { return separators.Replace(strings.ToLower(name)) }
