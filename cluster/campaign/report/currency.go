@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -60,7 +61,7 @@ func (r *reporter) findTills(ctx context.Context, mailings []*mailing) error {
 		}
 		if len(found) > maxCurrencies {
 			return diag.New(diag.Limit, diag.Span{}, "the events of %s name more than %d currencies", phrase.Name(e.Type.Name), maxCurrencies).
-				WithHint("correct the property currency or currency_code, or rename it if it holds something else")
+				WithHint("correct the property whose name has currency, or rename it if it holds something else")
 		}
 		for _, row := range found {
 			r.tills = append(r.tills, till{i, strings.Clone(row[0].S)})
@@ -77,16 +78,28 @@ func (t till) holds(currency string) string {
 	return currency + " = " + campaign.Text(t.currency)
 }
 
-// currencyOf returns the expression for the currency of a purchase.
+// currencyOf returns the expression for the currency of a purchase. Without a property of a usual name, all that speak of a currency count
+// together, so that no amounts are added which differ in any of them.
 func currencyOf(e campaign.Events) string {
-	for _, name := range []string{"currency", "currency_code"} {
-		for _, p := range e.Type.Props {
-			if strings.EqualFold(p.Name, name) && p.Type.Kind == schema.KindText {
-				return "nullif(upper(regexp_replace(this_event." + campaign.Name(p.Name) + ", '" + bind.OuterWhiteSpace + "', '', 'g')), '')"
-			}
+	byName := map[string]string{}
+	var all []string
+	for _, p := range e.Type.Props {
+		name := strings.NewReplacer("_", "", "-", "", " ", "").Replace(strings.ToLower(p.Name))
+		if p.Type.Kind == schema.KindText && strings.Contains(name, "currency") {
+			code := "upper(regexp_replace(this_event." + campaign.Name(p.Name) + ", '" + bind.OuterWhiteSpace + "', '', 'g'))"
+			byName[name] = cmp.Or(byName[name], code)
+			all = append(all, code)
 		}
 	}
-	return noText
+	switch usual := cmp.Or(byName["currency"], byName["currencycode"]); {
+	case usual != "":
+		return "nullif(" + usual + ", '')"
+	case len(all) == 1:
+		return "nullif(" + all[0] + ", '')"
+	case all == nil:
+		return noText
+	}
+	return "nullif(trim(concat(" + strings.Join(all, ", ' ', ") + ")), '')"
 }
 
 // addUp returns the money of a sum for each till. All money of a report passes here, so that no currency goes unnoticed.
