@@ -120,7 +120,13 @@ func (x *execution) alteredChannel(stmt *ast.AlterChannel, sch *schema.Schema, o
 }
 
 func (x *execution) createChannel(ctx context.Context, stmt *ast.CreateChannel) error {
-	return x.putChannel(ctx, func(sch *schema.Schema) (*channelChange, error) { return x.boundChannel(stmt, sch, x.bindOptions(sch)) })
+	return x.putChannel(ctx, func(sch *schema.Schema) (*channelChange, error) {
+		c, err := x.boundChannel(stmt, sch, x.bindOptions(sch))
+		if err == nil && c.old != nil {
+			err = refuseLostGuards("channel", stmt.Name, c.old.Guards, c.channel.Guards)
+		}
+		return c, err
+	})
 }
 
 func (x *execution) alterChannel(ctx context.Context, stmt *ast.AlterChannel) error {

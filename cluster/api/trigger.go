@@ -139,6 +139,10 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 	if old == nil {
 		return x.putTrigger(ctx, stmt, sch, ch, nil, "created")
 	}
+	// In a cluster without ALTER TRIGGER, this is the only way to remove a guard.
+	if err := refuseLostGuards("trigger", stmt.Name, old.Written().Guards, ch.Definition.Guards); err != nil && x.node.NeedVersion(catalog.VersionOfAlterTrigger) == nil {
+		return err
+	}
 	return x.putTrigger(ctx, stmt, sch, ch, old, "replaced")
 }
 

@@ -435,7 +435,7 @@ func (c *Catalog) keepTriggers(now, next *schema.Schema) error {
 		}
 		if !t.hasZone(next) {
 			return diag.New(diag.Conflict, diag.Span{}, "the attribute %s has the zones for the sending hours of the trigger %q", t.Guards.Zone, t.Name).
-				WithHint("take the option zone out with CREATE OR REPLACE TRIGGER, or drop the trigger first")
+				WithHint("take the option zone out with ALTER TRIGGER … UNSET (zone), or drop the trigger first")
 		}
 		if !t.hasCapAttribute(next) {
 			return diag.New(diag.Conflict, diag.Span{}, "the attribute %s has the caps of the trigger %q", t.Guards.Cap.Attribute, t.Name).

@@ -94,7 +94,7 @@ func TestGuardsDelayAndCheck(t *testing.T) {
 
 	f.set(20, "freed")
 	f.shows("| 1 | after 1 |")
-	f.do("CREATE OR REPLACE TRIGGER t" + f.entered)
+	f.do("ALTER TRIGGER t UNSET (after, expires)")
 	f.gets(2, "freed:entered")
 }
 
@@ -124,12 +124,13 @@ func TestHoursReadEverySpellingOfAZone(t *testing.T) {
 	f.warns("SHOW TRIGGERS", "3 contacts have a value of tz that is no zone")
 }
 
-func TestReplacementNamesTheGuardsThatItDrops(t *testing.T) {
+func TestAlterationNamesTheGuardsThatItDrops(t *testing.T) {
 	f := newClocked(t)
 	f.do("CREATE TRIGGER t" + f.entered + " WITH (after = 1d, once = TRUE, rate = 5 PER 1s)")
 	f.set(20, "a", "b")
 	f.shows("| 2 | after 2 |")
-	f.warns("CREATE OR REPLACE TRIGGER t"+f.entered+" WITH (rate = 9 PER 1s)", "no longer has after = 1d, once = TRUE; 2 transitions")
+	f.refuses("CREATE OR REPLACE TRIGGER t"+f.entered+" WITH (rate = 9 PER 1s)", "has after = 1d, once = TRUE, which the statement does not repeat")
+	f.warns("ALTER TRIGGER t UNSET (after, once) SET (rate = 9 PER 1s)", "no longer has after = 1d, once = TRUE; 2 transitions")
 }
 
 func TestMergeCarriesTheMailsOfADroppedTrigger(t *testing.T) {
@@ -228,7 +229,7 @@ func TestReplacementAppliesToWhatWaits(t *testing.T) {
 	}
 	f.shows("| 2 | causes 2")
 
-	f.do("CREATE OR REPLACE TRIGGER t" + f.entered + " WITH (after = 1m)")
+	f.do("ALTER TRIGGER t UNSET (brake, causes) SET (after = 1m)")
 	f.set(20, "c")
 	f.shows("| 1 | after 1 |")
 	f.do("CREATE OR REPLACE TRIGGER t" + strings.Replace(f.entered, "ENTERED", "LEFT", 1) + " WITH (after = 1m)")

@@ -215,8 +215,8 @@ func TestDryRunSaysWhatAChangeReleases(t *testing.T) {
 	f.set(20, "new")
 	f.shows("| 5 | after 5 |")
 	before := f.trigger("t").Revision
-	f.answers("CREATE OR REPLACE TRIGGER t"+f.entered+" WITH (batch = 50, dry_run)",
-		"would be replaced; it would no longer have after = 1d, once = TRUE; of 5 waiting transitions that would release 5, hold back 0 and leave 0 waiting")
+	f.answers("ALTER TRIGGER t UNSET (after, once) SET (batch = 50) WITH (dry_run)",
+		"would be changed; it would no longer have after = 1d, once = TRUE; of 5 waiting transitions that would release 5, hold back 0 and leave 0 waiting")
 	const alter = "ALTER TRIGGER t SET (after = 30m, expires = 2h, hours = '09:00-20:00', zone = tz)"
 	f.answers(alter+" WITH (dry_run)", "would be changed; of 5 waiting transitions that would release 2, hold back 1 and leave 2 waiting")
 	f.answers("CREATE TRIGGER u"+f.entered+" WITH (dry_run)", "trigger u would be created")

@@ -402,7 +402,7 @@ func TestEventTriggersAreAlteredAndTested(t *testing.T) {
 	f.do("ALTER TRIGGER t ADD (fields = (p.hour, campaign))")
 	has("SHOW TRIGGERS", "ON EVENT planned AS p AFTER 1h WHERE hour > 0", "fields = (p.hour AS hour, campaign)", "cap = 2 PER 1d OF sent, record = sent")
 	has("ALTER TRIGGER t UNSET (record, cap) WITH (dry_run)", "no longer have cap = 2 PER 1d OF sent, record = sent", "leave 2 waiting, as far as the guards go")
-	has("CREATE OR REPLACE TRIGGER t ON EVENT planned AFTER 2h"+f.to+" WITH (dry_run)", "stay due as the earlier AFTER had it")
+	has("CREATE OR REPLACE TRIGGER t ON EVENT planned AFTER 2h"+f.to+" WITH (cap = 2 PER 1d OF sent, record = sent, dry_run)", "stay due as the earlier AFTER had it")
 	has("TEST TRIGGER t FOR 'a' WITH (dry_run)", `"event":"planned"`, `"fields":{"hour":2,"campaign":"newer"}`)
 	has("TEST TRIGGER t WITH (dry_run)", `"fields":{"hour":null,"campaign":null}`)
 	f.refuses("TEST TRIGGER t FOR 'none' WITH (dry_run)", "the contact has no event planned")
