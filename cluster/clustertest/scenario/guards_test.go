@@ -239,11 +239,11 @@ func TestReplacementAppliesToWhatWaits(t *testing.T) {
 }
 
 func TestDeletedContactHasNoFields(t *testing.T) {
-	for options, entered := range map[string]string{"": "9", ", expires = 1h": "null"} {
+	for _, options := range []string{"", ", expires = 1h"} {
 		f := newClocked(t)
 		f.do("CREATE TRIGGER t" + f.post + " WITH (fields = (score)" + options + "); PAUSE TRIGGER t")
 		f.do("UPSERT CONTACT 'a' SET age = 20, score = 5; DELETE CONTACT 'a'; UPSERT CONTACT 'a' SET age = 20, score = 9; RESUME TRIGGER t")
-		f.receives(3, `a:entered{"score":`+entered+`}`, `a:left{"score":null}`, `a:entered{"score":9}`)
+		f.receives(3, `a:entered{"score":null}`, `a:left{"score":null}`, `a:entered{"score":9}`)
 	}
 }
 

@@ -229,7 +229,7 @@ func TestDryRunSaysWhatAChangeReleases(t *testing.T) {
 }
 
 func TestLongerMemoryOfMailsTreatsAllAlike(t *testing.T) {
-	for before, after := range map[string]string{"every = 1h": "once = TRUE", "cap = 1 PER 1h": "cap = 1 PER 1d"} {
+	for before, after := range map[string]string{"every = 1h": "UNSET (every) SET (once = TRUE)", "cap = 1 PER 1h": "SET (cap = 1 PER 1d)"} {
 		t.Run(before, func(t *testing.T) {
 			t.Parallel()
 			f := newClocked(t)
@@ -242,10 +242,11 @@ func TestLongerMemoryOfMailsTreatsAllAlike(t *testing.T) {
 			f.pass(2 * time.Hour)
 			f.set(20, "later")
 			f.gets(7, "later:entered")
-			f.warns("CREATE OR REPLACE TRIGGER t"+f.entered+" WITH ("+after+")", "no mail from before "+time.UnixMilli(f.now.Load()).UTC().Add(-time.Hour).Format("2006-01-02T15:04"))
+			f.warns("ALTER TRIGGER t "+after, "no mail from before "+time.UnixMilli(f.now.Load()).UTC().Add(-time.Hour).Format("2006-01-02T15:04"))
 			f.reenter(append(early, "later")...)
 			f.gets(13, entries...)
-			f.shows("| 1 | " + after[:3])
+			option := after[strings.LastIndex(after, "(")+1:]
+			f.shows("| 1 | " + option[:3])
 		})
 	}
 }
