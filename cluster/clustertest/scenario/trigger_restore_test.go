@@ -142,7 +142,7 @@ func TestSkipOutlastsAReplacementAndEndsWithAPosition(t *testing.T) {
 	f.set(20, "waits")
 	f.pass(time.Minute)
 	f.refuses("RESUME TRIGGER t SKIP BEFORE now() + 1s", "between 1970 and now")
-	f.do("PAUSE TRIGGER t; RESUME TRIGGER t SKIP BEFORE now(); CREATE OR REPLACE TRIGGER t" + f.entered)
+	f.do("PAUSE TRIGGER t; RESUME TRIGGER t SKIP BEFORE now(); ALTER TRIGGER t UNSET (after); CREATE OR REPLACE TRIGGER t" + f.entered)
 	f.gets(1, "waits:entered")
 	f.do("RESUME TRIGGER t FROM '" + start + "'")
 	f.gets(3, "parked:entered", "waits:entered")
