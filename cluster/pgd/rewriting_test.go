@@ -257,3 +257,22 @@ func TestGroupsOfQuotientsFitTheirMemory(t *testing.T) {
 		t.Errorf("got %v, want %q", got, want)
 	}
 }
+
+// Flattening knows no types, so it must not decide one, nor where a sum is rounded.
+func TestDaysAndSumsOfFloatsAreAlikeInEveryWay(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
+	const days = "WITH t AS (SELECT n, date_trunc('week', time) AS d FROM buy) "
+	for _, text := range []string{
+		days + "SELECT n, CAST(d AS TEXT) AS a, epoch(d) AS b, d + 7d AS c, coalesce(d, DATE '2020-01-01') AS e FROM t ORDER BY 1",
+		days + "SELECT CAST(d AS TEXT) AS a, CAST(max(d) AS TEXT) AS b, count(*) AS c FROM t GROUP BY d ORDER BY 1",
+		"SELECT id, (SELECT sum(weight / 7) FROM buy) AS a, (SELECT avg(weight / 7) FROM buy WHERE gift) AS b FROM contacts ORDER BY 1",
+		"SELECT (SELECT sum(weight / 7) FROM buy) AS a, (SELECT avg(weight / 7) FROM buy) AS b",
+		"SELECT c.vip, sum(b.weight / 7) AS a, avg(b.weight / 7) AS b FROM contacts c LEFT JOIN buy b ON b.contact = c.id GROUP BY 1 ORDER BY 1",
+		"SELECT gift, count(DISTINCT (1762050596 + n / 7000000000.0, gift)) AS a FROM buy GROUP BY 1 ORDER BY 1",
+	} {
+		if got := w.check(queryCase{text: text, dialect: ast.Muster}); got.err != nil {
+			t.Errorf("%s: %v", text, got.err)
+		}
+	}
+}

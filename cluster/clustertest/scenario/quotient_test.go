@@ -48,3 +48,24 @@ func TestSortKeysOfQuotientsWaitForTheUpgrade(t *testing.T) {
 	f.answers(last, "b")
 	f.answers(lastInSubquery, "b")
 }
+
+// An older node would refuse these forms, or take them for something else.
+func TestStoredFormsWaitForTheUpgrade(t *testing.T) {
+	t.Parallel()
+	const inDialect = "CREATE SEGMENT thirties AS postgresql(age / 10 = 3)"
+	const lastOfClose = "SELECT id FROM contacts ORDER BY (9000000000000000000 + age) / (9000000000000000001 + age) DESC, id LIMIT 1"
+	const whole = "SELECT (SELECT sum(w) FROM weigh) FROM contacts LIMIT 1"
+	f := newClockedAtVersion6(t)
+	f.do("UPSERT CONTACT 'a' SET age = 31; UPSERT CONTACT 'b' SET age = 32; CREATE EVENT weigh (w FLOAT)")
+	f.do("TRACK weigh FOR 'a' (w = 0.1); TRACK weigh FOR 'a' (w = 0.2); TRACK weigh FOR 'b' (w = 0.3)")
+	f.refuses(inDialect, "version")
+	f.answers(whole, "0.6000000000000001")
+	if _, err := f.node.Operate(t.Context(), node.Operation{Op: "finalize"}); err != nil {
+		t.Fatal(err)
+	}
+	f.do(inDialect)
+	f.restart()
+	f.answers("COUNT IN SEGMENT thirties", "2")
+	f.answers(lastOfClose, "b")
+	f.answers("COUNT (SELECT sum(w) FROM weigh) = 0.6", "2")
+}

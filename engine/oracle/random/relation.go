@@ -343,6 +343,14 @@ func (run *Run) relative(depth int) string {
 		length := pick(run, []string{"recency(", "gap("}) + run.selector(1, true) + ")"
 		return length + run.op() + "POPULATION(" + pick(run, []string{"median", "p75", "max", "min"}) + ", " + length + run.among(depth) + ")"
 	}
+	if run.chance(0.1) { // a rank that no contact reads
+		return "CASE WHEN id IS NULL THEN (IN TOP 1 BY length(id) * 9223372036854775807 * 9223372036854775807 * 9) ELSE TRUE END"
+	}
+	et, sel, _ := run.chosen(1)
+	if floats := run.ownFields(et, sel+".", schema.KindFloat); len(floats) > 0 && run.chance(0.5) {
+		each := "sum(" + pick(run, floats).text + ")"
+		return each + run.op() + "POPULATION(" + pick(run, []string{"sum_of_events", "avg_of_events"}) + ", " + each + run.among(depth) + ")"
+	}
 	fn := pick(run, []string{"avg", "sum", "median", "p75", "p1", "p99", "stddev", "count", "min", "max"})
 	return f.text + run.op() + "POPULATION(" + fn + ", " + f.text + run.among(depth) + ")"
 }
