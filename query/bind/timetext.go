@@ -101,5 +101,5 @@ func (b *binder) refuseRepeatedTime(o operand, text string) error {
 
 // mayRepeatTimes reports whether the cast of a text must look out for a time that the clocks show twice.
 func (b *binder) mayRepeatTimes() bool {
-	return b.isSQL && (b.postgres() || b.refusesAmbiguity()) && !b.zone.Fixed() && !HasOlderDefaults(b.tables)
+	return (b.postgres() || b.refusesAmbiguity()) && !b.zone.Fixed() && !HasOlderDefaults(b.tables)
 }
