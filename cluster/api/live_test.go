@@ -118,7 +118,7 @@ func TestWritesGoOnBetweenTheRefreshesOfTwoSegments(t *testing.T) {
 func TestLiveSegmentsOfLocalTimesAndAges(t *testing.T) {
 	t.Parallel()
 	s := newRecordedShop(t, node.Config{}, "UPSERT CONTACT 'b' SET at = '2020-01-01 10:00'",
-		"CREATE LIVE SEGMENT april AS CAST(at AS TEXT) STARTS WITH '2025-04'",
+		"CREATE LIVE SEGMENT april AS TRY_CAST(at AS TEXT) STARTS WITH '2025-04'",
 		"CREATE LIVE SEGMENT year_old AS extract(year FROM age(at)) = 1",
 		"CREATE LIVE SEGMENT year_old_now AS extract(year FROM age(now(), at)) = 1",
 		"UPSERT CONTACT 'a' SET at = '2025-04-01 00:30'")

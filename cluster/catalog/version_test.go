@@ -113,7 +113,7 @@ func TestDialectsNeedTheirVersion(t *testing.T) {
 }
 
 func TestLocalTimesNeedTheirVersion(t *testing.T) {
-	seg := &schema.Segment{Text: "concat(at) STARTS WITH '2026'", LocalTimes: true}
+	seg := &schema.Segment{Text: "TRY_CAST(at AS TEXT) STARTS WITH '2026'", LocalTimes: true}
 	if got := (&Command{Op: OpPutSegment, Change: &SegmentChange{Segment: seg}}).NeedsVersion(); got != VersionOfLocalTimes {
 		t.Errorf("the segment needs version %d, want %d", got, VersionOfLocalTimes)
 	}

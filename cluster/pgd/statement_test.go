@@ -129,10 +129,10 @@ func TestEachDifferenceNamesTheSwitch(t *testing.T) {
 	}
 	for _, text := range []string{
 		`note LIKE 'test\_%' FROM contacts`,
-		"max(created_at)::date - min(born) FROM contacts", "(age / 10)::int FROM contacts",
+		"(age / 10)::int FROM contacts",
 		"id FROM contacts ORDER BY age DESC", "rank() OVER (ORDER BY age DESC) FROM contacts",
-		"round(score) FROM contacts", "score::int FROM contacts",
-		"substring(note, -2) FROM contacts", "created_at::text FROM contacts",
+		"round(score) FROM contacts",
+		"substring(note, -2) FROM contacts",
 	} {
 		if got := warningsOf(text); len(got) != 1 || !strings.Contains(got[0].Hint, "SET muster.dialect = 'postgresql'") {
 			t.Errorf("%s: %+v", text, got)
@@ -140,6 +140,7 @@ func TestEachDifferenceNamesTheSwitch(t *testing.T) {
 	}
 	const same = "floor(age / 10), quarter(born), concat(note, 'x'), id || 'x', created_at + 1d, created_at + INTERVAL '36 hours', " +
 		"created_at - age * INTERVAL '1 week', note || 'x', greatest(age, 18), regexp_replace(note, 'e', ''), " +
+		"created_at::date - born, score::int, created_at::text, " +
 		"regexp_replace(note, 'e', '', 'g'), round(ltv), right(note, 2), sign(age) FROM contacts ORDER BY created_at DESC, age DESC NULLS LAST"
 	for _, text := range []string{same, "age, count(*) FROM contacts GROUP BY 1 ORDER BY 2 DESC"} {
 		if got := warningsOf(text); len(got) > 0 {

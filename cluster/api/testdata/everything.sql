@@ -45,7 +45,7 @@ CREATE SEGMENT "in" AS "select" AND "address.city" IN LIST product AND DID purch
 lines; -- it''s', labels = ('b', 'a''s'));
 CREATE WATERFALL stage AS "new one": DID NOT purchase, "select": IN SEGMENT "in", rest WITH (labels = 'w');
 CREATE LIVE SEGMENT top AS IN TOP 10 PERCENT BY ltv REFRESH EVERY 90s;
-CREATE LIVE SEGMENT dormant AS IN SEGMENT stage."new one" AND NOT IN SEGMENT december AND concat(created_at) <> '';
+CREATE LIVE SEGMENT dormant AS IN SEGMENT stage."new one" AND NOT IN SEGMENT december AND TRY_CAST(created_at AS TEXT) <> '';
 CREATE SEGMENT risen AS ENTERED SEGMENT top WITHIN 7d OR IN SEGMENT dormant FOR 30d;
 CREATE ATTRIBUTE item AS product["address.city"].name WITH (display_name = 'Item');
 CREATE ATTRIBUTE "is risen" AS CASE WHEN IN SEGMENT risen THEN item END;

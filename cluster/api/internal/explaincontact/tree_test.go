@@ -9,7 +9,7 @@ import (
 
 // The predicates of an expanded segment are evaluated as those of a query, where a time becomes a text in the base's zone.
 func TestSegmentsThatWriteTimesInUTCStayLeaves(t *testing.T) {
-	const asText = "CAST(created_at AS TEXT) STARTS WITH '2025-04'"
+	const asText = "TRY_CAST(created_at AS TEXT) STARTS WITH '2025-04'"
 	sch := &schema.Schema{Segments: []schema.Segment{
 		{ID: 1, Name: "older", Text: asText},
 		{ID: 2, Name: "newer", Text: asText, LocalTimes: true},
