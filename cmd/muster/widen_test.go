@@ -25,11 +25,13 @@ func TestLateZeros(t *testing.T) {
 	s.is("COUNT zip IS NULL", "0")
 }
 
-// TestUnnamedColumn: a column without a name is passed over, and COPY says so if it had values.
+// TestUnnamedColumn: a column without a name is passed over, but COPY asks first if it has values.
 func TestUnnamedColumn(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	said := s.run(exitOK, "COPY contacts FROM '"+s.file("unnamed.csv", "id,,age,\nc1,x,31,\nc2,,44,\n")+"'")
+	load := "COPY contacts FROM '" + s.file("unnamed.csv", "id,,age,\nc1,x,31,\nc2,,44,\n") + "'"
+	mustSay(t, s.run(exitFailed, load), "column 2 has values and no name")
+	said := s.run(exitOK, load+" WITH (accept = 'unused_columns')")
 	mustSay(t, said, "column 2 has values and no name")
 	if said = s.run(exitOK, "COPY contacts FROM '"+s.file("empty.csv", "id,age,\nc1,31,\n")+"'"); strings.Contains(said, "no name") {
 		t.Errorf("of a column without values: %s", said)

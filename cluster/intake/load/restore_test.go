@@ -118,10 +118,11 @@ func TestAbandonedCopyDoublesNothingUnderAnotherSpread(t *testing.T) {
 	s.says(copyBuy + " AGAIN")
 	s.is("COUNT count(buy) = 1", "200")
 
-	// The next export under the same name is another load.
+	// The next export under the same name is another load, once that is said.
 	s = abandon(declaredNew)
 	s.file("o.csv", head+numbered("c%d,2025-01-02,%[1]d\n", 200))
-	s.says(declaredNew)
+	s.says(declaredNew, "error:", "the file has changed since")
+	s.says(copyBuy + " WITH (rows = 'new', accept = 'repeated_rows')")
 	s.is("SELECT count(*) FROM buy WHERE time >= '2025-01-02'", "200")
 }
 
