@@ -282,7 +282,7 @@ func TestDropIfExists(t *testing.T) {
 
 func TestDefinitionsSayWhatWouldChangeItsMeaning(t *testing.T) {
 	t.Parallel()
-	const july = "SEGMENT july AS CAST(ts AS TEXT) STARTS WITH '2026-07'"
+	const july = "SEGMENT july AS TRY_CAST(ts AS TEXT) STARTS WITH '2026-07'"
 	s := newRecordedShop(t, node.Config{}, "CREATE ATTRIBUTE ts TIMESTAMP", "CREATE ATTRIBUTE born DATE", "CREATE "+july,
 		"CREATE WATERFALL ages AS small: n < 1, late: extract(epoch FROM born) > 0, rest", "CREATE SEGMENT plain AS n > 1")
 	if got := s.warnings("SHOW DEFINITIONS"); got != "[]" {

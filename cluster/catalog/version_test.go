@@ -153,7 +153,7 @@ func TestOptionsOfTriggersAndNewValuesNeedTheirVersion(t *testing.T) {
 			{Op: OpAdvanceTrigger, Trigger: &TriggerChange{Progress: &Progress{Park: []Transition{{Cause: transition.Write}}}}},
 			segment("DID buy PER sku"), segment("sum(buy.n * 2) > 1"), segment("mode(buy.n, 2) = 1"), segment("tags HAS word"),
 			segment("values(buy.sku) HAS 'a'"), segment("last(buy).product.kind = 'a'", 1),
-			segment("mod(n, 2) = 0"), segment("CAST(s AS INT) > 1"), segment("day < Current_Date"),
+			segment("mod(n, 2) = 0"), segment("CAST(s AS FLOAT) > 1"), segment("day < Current_Date"),
 		},
 	} {
 		for _, c := range commands {

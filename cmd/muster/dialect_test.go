@@ -43,7 +43,7 @@ func TestExportsNameTheUnitOfDurations(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.run(exitOK, "TRACK buy FOR 'a' AT '2026-01-01'")
-	const query = "SELECT DATE '2026-01-31' - max(time)::date AS recency FROM buy"
+	const query = "SELECT TIMESTAMP '2026-01-31' - max(time) AS recency FROM buy"
 	for _, name := range []string{"r.csv", "r.ndjson", "r.arrow", "r.parquet"} {
 		path := filepath.Join(s.dir, name)
 		for way, said := range map[string]string{
