@@ -125,7 +125,7 @@ var namedFunctions = map[plan.Named]function{
 	plan.NamedFloatText:   func(a []Value) (Value, error) { return Text(string(AppendSQLFloat(nil, a[0].Num.Float64()))), nil },
 	plan.NamedFraction:    func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendFraction(nil))), nil },
 	plan.NamedApproximate: func(a []Value) (Value, error) { return orNull(exact.Approximate(a[0].Num)) },
-	plan.NamedSortKeyHigh: func(a []Value) (Value, error) { return Number(exact.FromFloat(a[0].Num.SortKey().High)), nil },
+	plan.NamedSortKeyHigh: func(a []Value) (Value, error) { return Number(exact.FromFloat(a[0].Num.SortFloat())), nil },
 	plan.NamedSortKeyLow:  func(a []Value) (Value, error) { return Number(exact.FromFloat(a[0].Num.SortKey().Low)), nil },
 	plan.NamedSortTail:    func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendSortTail(nil))), nil },
 	plan.NamedExactText:   func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendExactText(nil))), nil },

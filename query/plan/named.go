@@ -24,7 +24,7 @@ const (
 	// NamedSortKeyHigh (x) and NamedSortKeyLow (x) are the two FLOATs by which a quotient is sorted.
 	NamedSortKeyHigh Named = "sort_key_high"
 	NamedSortKeyLow  Named = "sort_key_low"
-	// NamedSortTail (x) is the TEXT by which quotients are sorted whose two FLOATs are equal.
+	// NamedSortTail (x) is the TEXT by which quotients are sorted whose NamedSortKeyHigh is equal. It takes the place of NamedSortKeyLow.
 	NamedSortTail Named = "sort_tail"
 	// NamedExactText (x) is a TEXT that only equal exact numbers share, such as 1/3.
 	NamedExactText Named = "exact_text"

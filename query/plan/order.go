@@ -6,20 +6,23 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// OrderBySortKeys replaces each quotient in Order by two hidden FLOATs and a TEXT, since the shards order rows by their cells, and the cell
-// of a quotient is rounded. withTail is false while some node does not know NamedSortTail. The former slices of Items and Order are not
-// changed.
+// OrderBySortKeys replaces each quotient in Order by two hidden items, since the shards order rows by their cells, and the cell of a
+// quotient is rounded. withTail is false while some node does not know NamedSortTail. The former slices of Items and Order are not changed.
 func (q *Query) OrderBySortKeys(withTail bool) {
 	var order []Order
 	items := slices.Clone(q.Items)
 	for _, key := range q.Order {
-		high, low, tail := items[key.Item], items[key.Item], items[key.Item]
+		high, low := items[key.Item], items[key.Item]
 		if !high.X.Type().IsFraction() {
 			order = append(order, key)
 			continue
 		}
 		high.X = NamedSortKeyHigh.Call(Of(schema.KindFloat), high.X)
-		low.X = NamedSortKeyLow.Call(Of(schema.KindFloat), low.X)
+		if withTail {
+			low.X = NamedSortTail.Call(Of(schema.KindText), low.X)
+		} else {
+			low.X = NamedSortKeyLow.Call(Of(schema.KindFloat), low.X)
+		}
 		if key.Item < q.Visible {
 			key.Item = len(items)
 			items = append(items, high)
@@ -28,11 +31,6 @@ func (q *Query) OrderBySortKeys(withTail bool) {
 		}
 		order = append(order, key, Order{Item: len(items), Desc: key.Desc})
 		items = append(items, low)
-		if withTail {
-			tail.X = NamedSortTail.Call(Of(schema.KindText), tail.X)
-			order = append(order, Order{Item: len(items), Desc: key.Desc})
-			items = append(items, tail)
-		}
 	}
 	q.Items, q.Order = items, order
 }

@@ -2,11 +2,13 @@ package eval
 
 import (
 	"context"
+	"errors"
 
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -106,12 +108,64 @@ func (w *ByWorker) Each(ctx context.Context, chunk int, rows []uint64, f func(ro
 	return answer.Failure(err)
 }
 
-// EachTerm calls f with the terms, which may be null, of the given rows of a chunk. The expression must be a contact's sum.
-func (w *ByWorker) EachTerm(ctx context.Context, chunk int, rows []uint64, f func(schema.Value)) error {
+// FloatTerms is the exact sum of some FLOATs, and their number.
+type FloatTerms struct {
+	Sum   exact.FloatSum
+	Count uint64
+}
+
+func (t *FloatTerms) add(term float64) {
+	t.Sum.Add(term)
+	t.Count++
+}
+
+// Merge adds the terms of another sum.
+func (t *FloatTerms) Merge(other *FloatTerms) {
+	t.Sum.Merge(&other.Sum)
+	t.Count += other.Count
+}
+
+// AddTerms adds the terms of the given rows of a chunk. The expression must be a contact's sum of FLOATs.
+func (w *ByWorker) AddTerms(ctx context.Context, chunk int, rows []uint64, to *FloatTerms) error {
 	if err := w.Begin(ctx); err != nil {
 		return err
 	}
-	return answer.Failure(w.each(chunk, rows, f, func(int, scalar.Value) error { return nil }))
+	var ofBlocks FloatTerms
+	if err := w.addBlocks(chunk, rows, &ofBlocks); !errors.Is(err, vector.ErrGaveUp) {
+		to.Merge(&ofBlocks)
+		return answer.Failure(err)
+	}
+	add := func(term schema.Value) {
+		if !term.Null() {
+			to.add(term.F)
+		}
+	}
+	return answer.Failure(w.each(chunk, rows, add, func(int, scalar.Value) error { return nil }))
+}
+
+// addBlocks is AddTerms from vectors. Its error is vector.ErrGaveUp where there are none.
+func (w *ByWorker) addBlocks(chunk int, rows []uint64, to *FloatTerms) error {
+	values := w.by.values
+	if values == nil || !values.expr.IsInput() {
+		return vector.ErrGaveUp
+	}
+	sum, ok := values.inputs[0].(*aggregate)
+	if !ok {
+		return vector.ErrGaveUp
+	}
+	has := func(set []uint64, i int) bool { return set[i>>6]>>(i&63)&1 != 0 }
+	return sum.eachBlock(w.Worker, chunk, nil, false, func(b *vector.Block) error {
+		if b.Values.Kind == schema.KindNull {
+			return nil
+		}
+		terms := w.Floats(b.Values)
+		for i, contact := range b.Rows {
+			if (b.Taken == nil || has(b.Taken, i)) && has(rows, int(contact)) && !b.Values.Null(i) {
+				to.add(terms[i])
+			}
+		}
+		return nil
+	})
 }
 
 func (w *ByWorker) each(chunk int, rows []uint64, onTerm func(schema.Value), f func(row int, v scalar.Value) error) error {

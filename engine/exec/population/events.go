@@ -8,52 +8,37 @@ import (
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
-	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
 )
 
-// floatTerms is the exact sum of some FLOATs, and their number.
-type floatTerms struct {
-	sum   exact.FloatSum
-	count uint64
-}
-
-func (t *floatTerms) add(term schema.Value) {
-	if !term.Null() {
-		t.sum.Add(term.F)
-		t.count++
-	}
-}
-
 // sumOfEvents finds plan.OverallSumOfEvents or plan.OverallAvgOfEvents.
 func (r *run) sumOfEvents(x *plan.Overall) (scalar.Value, error) {
-	ofShards := make([]floatTerms, len(r.views))
+	ofShards := make([]eval.FloatTerms, len(r.views))
 	if err := r.each(func(ctx context.Context, i int) error { return r.addTerms(ctx, i, &x.Ranked, &ofShards[i]) }); err != nil {
 		return scalar.Value{}, r.announce(err)
 	}
-	var all floatTerms
+	var all eval.FloatTerms
 	for i := range ofShards {
-		all.sum.Merge(&ofShards[i].sum)
-		all.count += ofShards[i].count
+		all.Merge(&ofShards[i])
 	}
-	if err := joinSum(r, &all.sum, exact.ReadFloatSum); err != nil {
+	if err := joinSum(r, &all.Sum, exact.ReadFloatSum); err != nil {
 		return scalar.Value{}, err
 	}
-	err := r.allGather(topicTerms, func(e *section.Encoder) { e.Uint(all.count) }, func(d *section.Decoder) error {
-		all.count += d.Uint()
+	err := r.allGather(topicTerms, func(e *section.Encoder) { e.Uint(all.Count) }, func(d *section.Decoder) error {
+		all.Count += d.Uint()
 		return nil
 	})
 	switch {
-	case err != nil || all.count == 0:
+	case err != nil || all.Count == 0:
 		return scalar.Value{}, err
 	case x.Fn == plan.OverallAvgOfEvents:
-		return floatOr(all.sum.Mean(all.count))
+		return floatOr(all.Sum.Mean(all.Count))
 	}
-	return floatOr(all.sum.Float64())
+	return floatOr(all.Sum.Float64())
 }
 
 // addTerms adds the terms of the sums of the members in one shard.
-func (r *run) addTerms(ctx context.Context, shard int, of *plan.Ranked, to *floatTerms) error {
+func (r *run) addTerms(ctx context.Context, shard int, of *plan.Ranked, to *eval.FloatTerms) error {
 	v := r.views[shard]
 	by, err := eval.CompileBy(r.query, of.Among, of.By, r.schema, v, r.known[shard])
 	if err != nil {
@@ -66,7 +51,7 @@ func (r *run) addTerms(ctx context.Context, shard int, of *plan.Ranked, to *floa
 		if err := w.Bits(ctx, k, members); err != nil {
 			return err
 		}
-		if err := w.EachTerm(ctx, k, members, to.add); err != nil {
+		if err := w.AddTerms(ctx, k, members, to); err != nil {
 			return err
 		}
 	}

@@ -196,7 +196,7 @@ func highSortKeys(b *batch, x *Vector) *Vector {
 	}
 	out, values := Buffer[float64](b.Scratch, b.n), b.Fractions(x)
 	for row := range scan.RowsOf(b.known(x)) {
-		out[row] = values.At(uint32(row)).Compared().Float64()
+		out[row] = values.At(uint32(row)).SortFloat()
 	}
 	return b.ofFloats(out, x.Valid)
 }

@@ -59,6 +59,9 @@ func (x Number) trusted() Number {
 
 // approximateResult returns x op y as an approximate number. Neither is a FLOAT, and no divisor is zero.
 func approximateResult(op plan.ArithOp, x, y Number) (Number, error) {
+	if result, ok := shortProduct(op, x, y); ok {
+		return result, nil
+	}
 	num, den := x.Fraction()
 	otherNum, otherDen := y.Fraction()
 	switch op {
@@ -88,6 +91,47 @@ func approximateResult(op plan.ArithOp, x, y Number) (Number, error) {
 		return approximateRat(ratOperators[op](new(big.Rat), x.rat(), y.rat()))
 	}
 	return newApproximate(digits, decimals), nil
+}
+
+// shortProduct is a faster approximateResult of most products and quotients. The powers of ten cancel, so one division remains.
+func shortProduct(op plan.ArithOp, x, y Number) (_ Number, ok bool) {
+	if op != plan.Mul && op != plan.Div {
+		return Number{}, false
+	}
+	a, c, xDecimals := x.terms()
+	b, d, yDecimals := y.terms()
+	size := x.size() * y.size()
+	if op == plan.Div {
+		b, d, yDecimals = d, b, -yDecimals
+		size = x.size() / y.size()
+	}
+	decimals := keptDecimals(size)
+	shift := int(decimals) - xDecimals - yDecimals
+	divisor, ok := c.Mul(d)
+	switch {
+	case !ok || shift > MaxScale || -shift > MaxScale:
+		return Number{}, false
+	case shift < 0:
+		divisor, ok = divisor.Mul(pow10[-shift])
+	case y.approximate && op == plan.Mul:
+		a, ok = a.Mul(pow10[shift])
+	default:
+		b, ok = b.Mul(pow10[shift])
+	}
+	if !ok {
+		return Number{}, false
+	}
+	digits, ok := mulDiv(a, b, divisor)
+	return newApproximate(digits, decimals), ok
+}
+
+// terms returns x as num / den / 10^decimals.
+func (x Number) terms() (num, den Int128, decimals int) {
+	if x.approximate {
+		return x.n, Int(1), int(x.kept)
+	}
+	num, den = x.Fraction()
+	return num, den, 0
 }
 
 // digitsAt returns x · 10^decimals, rounded. It must fit.

@@ -88,7 +88,11 @@ func HashOfTerms(num, den int64) uint64 {
 
 // HasOwnFloat says whether no other fraction of which this is true has the same nearest FLOAT as num / den. The relative difference of
 // a / b and c / d is at least 1 / (a · d), which for neighbours is about the geometric mean of 1 / (a · b) and 1 / (c · d).
-func HasOwnFloat(num, den int64) bool { return den != 0 && math.Abs(float64(num)*float64(den)) < 1<<50 }
+func HasOwnFloat(num, den int64) bool {
+	return den != 0 && math.Abs(float64(num)*float64(den)) < maxOwnFloatProduct
+}
+
+const maxOwnFloatProduct = 1 << 50
 
 // Calculate64 is Calculate for a row of two columns, if the terms of the operands and of the result fit 64 bits.
 func Calculate64(op plan.ArithOp, x, y *Fractions, row int) (num, den int64, ok bool) {

@@ -20,7 +20,7 @@ func withError(x Number, units int64) Number {
 
 // areOneValue says whether two numbers are equal for comparisons, joins, groups, sorts, ranks and rows.
 func areOneValue(x, y Number) bool {
-	return Cmp(x, y) == 0 && x.Hash() == y.Hash() && x.SortKey() == y.SortKey() &&
+	return Cmp(x, y) == 0 && x.Hash() == y.Hash() && x.SortKey() == y.SortKey() && x.SortFloat() == y.SortFloat() &&
 		bytes.Equal(x.AppendCanonical(nil), y.AppendCanonical(nil)) &&
 		bytes.Equal(x.AppendSortTail(nil), y.AppendSortTail(nil)) &&
 		bytes.Equal(x.AppendExactText(nil), y.AppendExactText(nil)) &&
@@ -76,7 +76,7 @@ func TestApproximateNumbersKeepTheirOrder(t *testing.T) {
 		if order > 0 || order == 0 && mustDiffer || order != 0 && Cmp(x.Compared(), y.Compared()) != order {
 			t.Fatalf("%v is compared as %d with %v", x.rat(), order, y.rat())
 		}
-		if Cmp(x.Compared(), x) != 0 {
+		if Cmp(x.Compared(), x) != 0 || x.SortFloat() != x.Compared().Float64() {
 			t.Fatalf("%v is in the group of %v", x.rat(), x.Compared().rat())
 		}
 	}
@@ -151,7 +151,7 @@ func BenchmarkApproximate(b *testing.B) {
 	})
 	b.Run("sort", func(b *testing.B) {
 		for b.Loop() {
-			x.SortKey()
+			x.SortFloat()
 		}
 	})
 }

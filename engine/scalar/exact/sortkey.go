@@ -5,7 +5,23 @@ import (
 	"math"
 )
 
-// Shards can only sort columns. Three of them order quotients exactly: the two FLOATs of a SortKey, and then a sort tail.
+// Shards can only sort columns. Two of them order quotients exactly: SortFloat, and then the sort tail. SortKey.Low takes the place of the
+// tail while a node of data format 18 may get the plan.
+
+// SortFloat returns the nearest FLOAT of the Compared form of a number that is no FLOAT.
+func (x Number) SortFloat() float64 {
+	nearest := x.Float64()
+	if !x.approximate {
+		return nearest
+	}
+	// The Compared form takes long to find, and is so near that it has the same FLOAT, unless x lies almost halfway between two.
+	const leastSize, margin = 1e-7, 1e-19
+	size := math.Abs(nearest)
+	if size > leastSize && math.Abs(x.minusNearest(nearest))+margin*size < (size-math.Nextafter(size, 0))/2 {
+		return nearest
+	}
+	return x.Compared().Float64()
+}
 
 // SortKey is the nearest FLOAT of a number, and the nearest FLOAT of what that misses. Together they have about 32 digits.
 type SortKey struct{ High, Low float64 }
@@ -28,19 +44,18 @@ func (f *Fractions) SortKey(row uint32) SortKey {
 	return SortKey{high, math.FMA(-high, den, num) / den} // the remainder of a division of FLOATs is a FLOAT
 }
 
-// maxShortTerm bounds both terms of a short fraction. Two such fractions differ within 100 bits, so no SortKey has more than one.
-const maxShortTerm = 1 << 50
+// A fraction is short if HasOwnFloat is true of it, so no two short fractions have the same SortFloat.
 
 // ShortSortTail is the sort tail of every short fraction. Nearly all quotients are short, so their tails cost next to nothing.
 const ShortSortTail = "m"
 
 // HasShortSortTail is a quick test of a row that is not null. A row for which it is false may still have ShortSortTail.
 func (f *Fractions) HasShortSortTail(row uint32) bool {
-	return f.Dens[row] != 0 && math.Abs(float64(f.Nums[row])) <= maxShortTerm &&
-		float64(f.Dens[row])*float64(int64(pow10[f.Scale].Lo)) <= maxShortTerm
+	product := float64(f.Nums[row]) * float64(f.Dens[row]) * float64(int64(pow10[f.Scale].Lo))
+	return f.Dens[row] != 0 && math.Abs(product) < maxOwnFloatProduct
 }
 
-// AppendSortTail appends bytes that order the numbers of one SortKey. x must not be a FLOAT.
+// AppendSortTail appends bytes that order the numbers of one SortFloat. x must not be a FLOAT.
 func (x Number) AppendSortTail(dst []byte) []byte {
 	const before, after = 'l', 'n' // than ShortSortTail
 	x = x.Compared()
@@ -49,7 +64,7 @@ func (x Number) AppendSortTail(dst []byte) []byte {
 	switch {
 	case order == 0:
 		return append(dst, ShortSortTail...)
-	case order < 0 && short.SortKey() == x.SortKey():
+	case order < 0 && short.Float64() == x.Float64():
 		dst = append(dst, before)
 	default:
 		dst = append(dst, after)
@@ -62,13 +77,13 @@ func (x Number) AppendSortTail(dst []byte) []byte {
 }
 
 // nearestShort returns the last short fraction in the continued fraction of an exact number, or zero. If a short fraction has the
-// SortKey of x, it is this one.
+// nearest FLOAT of x, it is this one.
 func (x Number) nearestShort() Number {
 	dividend, divisor := x.n.abs(), x.den()
 	num, den, earlierNum, earlierDen := uint64(1), uint64(0), uint64(0), uint64(1)
 	for divisor != (uint128{}) {
 		times, rest := dividend.quoRem(divisor)
-		if times.float()*float64(num)+float64(earlierNum) > maxShortTerm || times.float()*float64(den)+float64(earlierDen) > maxShortTerm {
+		if (times.float()*float64(num)+float64(earlierNum))*(times.float()*float64(den)+float64(earlierDen)) >= maxOwnFloatProduct {
 			break
 		}
 		num, earlierNum = times.lo*num+earlierNum, num
@@ -81,7 +96,7 @@ func (x Number) nearestShort() Number {
 	return newQuotient(Int(int64(num)*int64(x.n.Sign())), Uint(den))
 }
 
-// minusNearest returns the FLOAT nearest to x − nearest, where x is exact and nearest is x.Float64().
+// minusNearest returns the FLOAT nearest to x − nearest, where nearest is x.Float64().
 func (x Number) minusNearest(nearest float64) float64 {
 	const mantissaBits = 53
 	fraction, exponent := math.Frexp(math.Abs(nearest))

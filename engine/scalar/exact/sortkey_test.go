@@ -30,15 +30,14 @@ func TestSortKeysEqualThoseOfBigNumbers(t *testing.T) {
 	}
 }
 
-func TestSortTailsOrderWhatSortKeysCannot(t *testing.T) {
+func TestSortTailsOrderWhatFloatsCannot(t *testing.T) {
 	r := rand.New(rand.NewPCG(testseed.Draw(t), 2))
 	order := func(x, y Number) int {
-		a, b := x.SortKey(), y.SortKey()
-		return cmp.Or(cmp.Compare(a.High, b.High), cmp.Compare(a.Low, b.Low), bytes.Compare(x.AppendSortTail(nil), y.AppendSortTail(nil)))
+		return cmp.Or(cmp.Compare(x.SortFloat(), y.SortFloat()), bytes.Compare(x.AppendSortTail(nil), y.AppendSortTail(nil)))
 	}
 	ties := 0
 	for range 3000 {
-		width := []int{8, 49, 51, 62}[r.IntN(4)]
+		width := []int{8, 24, 26, 62}[r.IntN(4)]
 		short := anyQuotient(r, width, width)
 		near := []Number{short}
 		for range 3 {
@@ -61,7 +60,7 @@ func TestSortTailsOrderWhatSortKeysCannot(t *testing.T) {
 				if got := order(x, y); got != want {
 					t.Fatalf("%v is sorted as %d beside %v", x.rat(), got, y.rat())
 				}
-				if want != 0 && x.SortKey() == y.SortKey() {
+				if want != 0 && x.SortFloat() == y.SortFloat() {
 					ties++
 				}
 			}
