@@ -22,7 +22,7 @@ func TestSimpleQueries(t *testing.T) {
 		"UPSERT CONTACT 'c'; COUNT (", "ERROR:42601… Z:I", "COUNT", `… ["2"] …`,
 		"UPSERT CONTACT 'c'; COUNT agee > 1", "NOTICE(1 contact created) UPDATE 1 ERROR:42703…1 write before this took effect.) Z:I",
 		"SELECT age / 10 FROM contacts WHERE id = 'a'", `<?column?:20> ["3"] SELECT 1 Z:I`,
-		"UPSERT CONTACT 'c' SET band = 31 / 10", "WARNING(an INT divided by an INT keeps its decimals… UPDATE 1 Z:I",
+		"UPSERT CONTACT 'c' SET band = 31 / 10", "ERROR:22023…drops its fraction… Z:I",
 		"SELECT floor(age / 10), ltv / 10 FROM contacts WHERE id = 'a'", "<…",
 		"SELECT TO_TIMESTAMP('2025-06-05 01:02:03.250000', 'YYYY-MM-DD HH24:MI:SS.US') FROM contacts LIMIT 1", `… ["2025-06-05 01:02:03.25+02"] …`,
 		"CREATE TOKEN app", `<message:25,secret:25> ["…mst_…" "mst_…"] SELECT 1 Z:I`,

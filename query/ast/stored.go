@@ -35,6 +35,8 @@ func MeantAsInQueries(stmt Stmt) (roots []Expr) {
 		return withoutAbsent(s.Where)
 	case *ExplainContact:
 		return withoutAbsent(s.Where, s.AsOf)
+	case *Upsert, *UpsertObject, *UpsertLookup, *Track:
+		return constantsThatDiffer(s)
 	case *CreateWaterfall, *CreateValue:
 		return Expressions(s)
 	case *CreateCampaign:
@@ -59,6 +61,28 @@ func MeantAsInQueries(stmt Stmt) (roots []Expr) {
 		}
 		return false
 	})
+}
+
+// constantsThatDiffer returns the largest parts of a write's values that name no column, and have an operation whose result depends on the
+// dialect. Most writes have none, and so are not bound a second time.
+func constantsThatDiffer(stmt Stmt) (parts []Expr) {
+	for _, root := range Expressions(stmt) {
+		Walk(root, func(part Expr) bool {
+			differs, hasName := false, false
+			Walk(part, func(x Expr) bool {
+				op, isOperator := x.(*Binary)
+				_, isName := x.(*Name)
+				differs = differs || isOperator && op.Op == OpDiv || CallOf(x, "round", "substring") != nil
+				hasName = hasName || isName
+				return true
+			})
+			if differs && !hasName {
+				parts = append(parts, part)
+			}
+			return differs && hasName
+		})
+	}
+	return parts
 }
 
 func withoutAbsent(roots ...Expr) []Expr {
