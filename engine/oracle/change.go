@@ -88,7 +88,11 @@ func (c *compiler) deleteEvents(s *ast.DeleteEvents) (int, error) {
 		}
 		return all
 	}
-	found, err := c.match(s.Where, src, c.clock)
+	where := s.Where
+	if ev, ok := c.db.schema.Event(s.From.Name); ok && !ev.Object && where != nil {
+		where = withoutFutureByAge(where)
+	}
+	found, err := c.match(where, src, c.clock)
 	if err != nil {
 		return 0, err
 	}
@@ -102,6 +106,40 @@ func (c *compiler) deleteEvents(s *ast.DeleteEvents) (int, error) {
 	}
 	c.db.newest = c.now
 	return len(found), nil
+}
+
+// withoutFutureByAge is rule 31.3: a term with NOT time WITHIN d matches no future event.
+func withoutFutureByAge(x ast.Expr) ast.Expr {
+	if b, ok := ast.Bare(x).(*ast.Binary); ok && (b.Op == ast.OpAnd || b.Op == ast.OpOr) {
+		return &ast.Paren{X: &ast.Binary{Op: b.Op, X: withoutFutureByAge(b.X), Y: withoutFutureByAge(b.Y)}}
+	}
+	if !asksForAge(x, false) {
+		return x
+	}
+	isPast := &ast.Binary{Op: ast.OpLe, X: &ast.Name{Parts: []ast.Ident{{Name: "time"}}}, Y: &ast.Call{Fn: ast.Ident{Name: "now"}}}
+	return &ast.Paren{X: &ast.Binary{Op: ast.OpAnd, X: &ast.Paren{X: x}, Y: isPast}}
+}
+
+// asksForAge looks for a time WITHIN d that is negated, or that stands in anything but AND, OR and EXISTS.
+func asksForAge(x ast.Expr, negated bool) (found bool) {
+	if w, ok := x.(*ast.InWindow); ok {
+		name, isName := ast.Bare(w.X).(*ast.Name)
+		return negated && isName && name.Parts[len(name.Parts)-1].Name == "time" && w.Window.Kind == ast.WinWithin
+	}
+	inner := true
+	switch x := x.(type) {
+	case *ast.Paren, *ast.Exists:
+		inner = negated
+	case *ast.Unary:
+		inner = !negated
+	case *ast.Binary:
+		inner = negated || x.Op != ast.OpAnd && x.Op != ast.OpOr
+	}
+	ast.Walk(x, func(part ast.Expr) bool {
+		found = found || part != x && asksForAge(part, inner)
+		return part == x && ast.Selectors(x) == nil
+	})
+	return found
 }
 
 // SetMembers changes a list; a deleted contact has left it.

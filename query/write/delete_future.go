@@ -42,7 +42,7 @@ func SparingUnseen(s *ast.DeleteEvents, sch *schema.Schema, hasFuture func(event
 		}
 		f := absenceFinder{sch: sch, deleted: s.From.Name}
 		f.inCondition(x, asserted)
-		if f.deniesRecent || anyHasFuture(f.events) {
+		if deniesRecent(x, true) || anyHasFuture(f.events) {
 			return upToClock(s, x)
 		}
 		return x
@@ -73,6 +73,31 @@ func upToClock(s *ast.DeleteEvents, condition ast.Expr) ast.Expr {
 	return &ast.Paren{X: &ast.Binary{Op: ast.OpAnd, X: &ast.Paren{X: condition, At: at}, Y: isPast, OpAt: at}, At: at}
 }
 
+// deniesRecent says whether a term may hold because a time is not within a window that ends now. isAsserted says that the term is true
+// wherever x is.
+func deniesRecent(x ast.Expr, isAsserted bool) (found bool) {
+	switch x := x.(type) {
+	case *ast.Paren, *ast.Exists:
+	case *ast.Unary:
+		isAsserted = !isAsserted
+	case *ast.Binary:
+		isAsserted = isAsserted && (x.Op == ast.OpAnd || x.Op == ast.OpOr)
+	case *ast.InWindow:
+		name, isName := ast.Bare(x.X).(*ast.Name)
+		return !isAsserted && isName && name.Parts[len(name.Parts)-1].Name == "time" && x.Window.Kind == ast.WinWithin
+	default:
+		isAsserted = false
+	}
+	if ast.Selectors(x) != nil { // their windows are about other events
+		return false
+	}
+	ast.Walk(x, func(part ast.Expr) bool {
+		found = found || part != x && deniesRecent(part, isAsserted)
+		return part == x
+	})
+	return found
+}
+
 // FutureEvents returns the query that has a row if a type has events later than the clock.
 func FutureEvents(event string) *ast.Select {
 	isFuture := &ast.Binary{Op: ast.OpGt, X: &ast.Name{Parts: []ast.Ident{{Name: "time"}}}, Y: &ast.Call{Fn: ast.Ident{Name: "now"}}}
@@ -85,8 +110,7 @@ type absenceFinder struct {
 	sch     *schema.Schema
 	deleted string // the statement's event type
 
-	events       []string // the types of which fewer events may make it true
-	deniesRecent bool     // it may hold because a time is not within a window that ends now
+	events []string // the types of which fewer events may make it true
 }
 
 func (f *absenceFinder) inCondition(x ast.Expr, place polarity) {
@@ -98,10 +122,6 @@ func (f *absenceFinder) inCondition(x ast.Expr, place polarity) {
 		inner = -place
 	case *ast.Binary:
 		inner = placeOfOperands(x, place)
-	case *ast.InWindow:
-		name, isName := ast.Bare(x.X).(*ast.Name)
-		isTime := isName && name.Parts[len(name.Parts)-1].Name == "time"
-		f.deniesRecent = f.deniesRecent || isTime && x.Window.Kind == ast.WinWithin && place != asserted
 	case *ast.Did:
 		place *= needsEvents(x)
 	case *ast.InSubquery:
@@ -114,14 +134,9 @@ func (f *absenceFinder) inCondition(x ast.Expr, place polarity) {
 		inner = place
 	}
 	for _, sel := range ast.Selectors(x) {
-		if sel == nil {
-			continue
-		}
-		if place != asserted {
+		if sel != nil && place != asserted {
 			f.inSelector(sel)
 		}
-		// The filter chooses other events, whose windows say nothing about the one that is deleted.
-		defer func(denied bool) { f.deniesRecent = denied }(f.deniesRecent)
 	}
 	ast.Walk(x, func(part ast.Expr) bool {
 		if part != x {

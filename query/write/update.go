@@ -265,6 +265,8 @@ func DeleteEvents(s *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*p
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
+	// Only the caller can find out which types have future events.
+	s, _ = SparingUnseen(s, sch, func(string) (bool, error) { return false, nil })
 	flat, err := bind.Flatten(s, sch)
 	if err != nil {
 		return nil, err
