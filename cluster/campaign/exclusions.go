@@ -22,7 +22,7 @@ type term struct {
 	parts []*term // of allTerms and anyTerm
 	// condition is what a contact must meet for an ownTerm, and what no contact at the address may meet for an absenceTerm.
 	condition string
-	// readsOnlyMails says that an ownTerm reads nothing but the events of campaigns.
+	// readsOnlyMails says that the term reads nothing but the events of campaigns. Its condition is then what a contact must meet.
 	readsOnlyMails bool
 	// events are those without which no contact meets the condition of an absenceTerm.
 	events []*ast.Selector
@@ -145,11 +145,55 @@ func (f termFinder) of(x ast.Expr, want wanted) *term {
 }
 
 func (f termFinder) own(x ast.Expr, want wanted) *term {
-	return &term{condition: want.condition(x), readsOnlyMails: f.readsOnlyMails(x)}
+	return &term{condition: want.condition(x), readsOnlyMails: f.mailsIn(x) != nil}
 }
 
 // withAbsences is of, but returns nil for a condition without absences.
 func (f termFinder) withAbsences(x ast.Expr, want wanted) *term {
+	if t := f.ofKnownForm(x, want); t != nil {
+		return t
+	}
+	return f.ofMails(x, want)
+}
+
+// ofMails returns the term for any other calculation over the events of campaigns, or nil. A contact without such events is judged by
+// those at its address who have some.
+func (f termFinder) ofMails(x ast.Expr, want wanted) *term {
+	events := f.mailsIn(x)
+	if events == nil || asksForPresence(x) {
+		return nil
+	}
+	own, hasEvents := f.own(x, want), anyEventOf(events)
+	absence := &term{kind: absenceTerm, condition: AllOf(hasEvents, "NOT "+own.condition), events: events}
+	t := joined(true, own, joined(false, &term{condition: hasEvents, readsOnlyMails: true}, absence))
+	t.condition = own.condition
+	t.readsOnlyMails = true
+	return t
+}
+
+// asksForPresence spares the census its scans for a follow-up. ofKnownForm has found the absences in these forms.
+func asksForPresence(x ast.Expr) bool {
+	switch x := x.(type) {
+	case *ast.Binary:
+		return x.Op == ast.OpAnd || x.Op == ast.OpOr
+	case *ast.Did:
+		return x.Freq == nil
+	case *ast.Unary:
+		return true
+	}
+	return false
+}
+
+func anyEventOf(selectors []*ast.Selector) string {
+	each := make([]string, len(selectors))
+	for i, sel := range selectors {
+		each[i] = print.Expr(&ast.Did{Sel: sel})
+	}
+	return AnyOf(each...)
+}
+
+// ofKnownForm is withAbsences for the forms that mean no more than that there is no event, or that combine other conditions.
+func (f termFinder) ofKnownForm(x ast.Expr, want wanted) *term {
 	switch x := x.(type) {
 	case *ast.Unary:
 		if x.Op == ast.OpNot {
@@ -291,14 +335,10 @@ func (f termFinder) ofPastSegment(x *ast.InSegment, isMember bool) *term {
 	// If the segment reads only mails, what it says of the contact that has them holds for the address.
 	if !slices.ContainsFunc(condition.leaves(ownTerm), func(t *term) bool { return !t.readsOnlyMails }) {
 		absence := &term{kind: absenceTerm}
-		var hasEvents []string
 		for _, t := range absences {
 			absence.events = append(absence.events, t.events...)
-			for _, events := range t.events {
-				hasEvents = append(hasEvents, print.Expr(&ast.Did{Sel: events}))
-			}
 		}
-		absence.condition = AllOf(AnyOf(hasEvents...), "NOT "+own.condition)
+		absence.condition = AllOf(anyEventOf(absence.events), "NOT "+own.condition)
 		return joined(true, own, absence)
 	}
 	// Otherwise a contact at an address that had such a mail must meet the segment's condition in another way.
@@ -421,24 +461,35 @@ func (f termFinder) fitsEachMailType(sel *ast.Selector) bool {
 	return true
 }
 
-// readsOnlyMails says whether a condition reads the events of certain campaigns, and nothing else of a contact.
-func (f termFinder) readsOnlyMails(x ast.Expr) bool {
-	readsMails, readsMore := false, false
+// mailsIn returns the selectors of a condition that reads the events of certain campaigns and nothing else of a contact, or else nil.
+func (f termFinder) mailsIn(x ast.Expr) (events []*ast.Selector) {
+	readsMore := false
 	ast.Walk(x, func(x ast.Expr) bool {
 		var sel *ast.Selector
+		readsCampaign := false
 		switch x := x.(type) {
-		case *ast.Literal, *ast.Paren, *ast.Unary, *ast.Binary, *ast.Between, *ast.In, *ast.IsNull, *ast.InWindow, *ast.Call:
+		case *ast.Literal, *ast.Paren, *ast.Unary, *ast.Binary, *ast.Between, *ast.In, *ast.IsNull, *ast.IsDistinct, *ast.InWindow, *ast.Has,
+			*ast.Case, *ast.TryCast:
+			return !readsMore
+		case *ast.Call:
+			readsMore = readsMore || x.Fn.Name == "bucket" // which reads the id
 			return !readsMore
 		case *ast.Did:
 			sel = x.Sel
 		case *ast.Aggregate:
 			sel = x.Sel
+			// last(sent).campaign chooses campaigns without a filter.
+			readsCampaign = sel != nil && sel.Per == nil && len(sel.Events) == 1 && f.isMailType(sel.Events[0].Name, sel.Filter) &&
+				ast.Dotted(slices.Concat(x.Prop, x.Pick)) == names.MailCampaign
 		}
-		readsMails = true
-		readsMore = readsMore || !f.selectsMails(sel)
+		events = append(events, sel)
+		readsMore = readsMore || !readsCampaign && !f.selectsMails(sel)
 		return false
 	})
-	return readsMails && !readsMore
+	if readsMore {
+		return nil
+	}
+	return events
 }
 
 // choosesCampaigns says whether a filter admits events only by the names of their campaigns. Other mails may be those of triggers,
