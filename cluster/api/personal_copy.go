@@ -1,8 +1,10 @@
 package api
 
 import (
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/catalog"
@@ -64,9 +66,13 @@ func (x *execution) refuseUnmasked(column string) error {
 // checkPersonalProps checks the properties that a send computes for each contact.
 func (x *execution) checkPersonalProps(sch *schema.Schema, p *write.SendPlan) error {
 	mask := policy.MaskOf(sch)
+	if mask == nil {
+		return nil
+	}
 	for _, prop := range p.RowProps {
-		if mask != nil && mask.CheckPlan(p.Rows.InputsOf(p.Rows.Items[prop.Item])) != nil {
-			return x.refuseUnmasked(phrase.Name(p.Event.Name) + "." + phrase.Name(prop.Prop.Name))
+		if hidden, ok := errors.AsType[*diag.Error](mask.CheckPlan(p.Rows.InputsOf(p.Rows.Items[prop.Item]))); ok {
+			cause, _, _ := strings.Cut(hidden.Msg, ", ") // the rest is about roles
+			return x.refuseUnmasked(cause + ", so " + phrase.Name(p.Event.Name) + "." + phrase.Name(prop.Prop.Name))
 		}
 	}
 	return nil
