@@ -138,9 +138,6 @@ func (w *Writer) newMapping(src *catalog.Source, b *Block) (*mapping, error) {
 	if err != nil {
 		return nil, err
 	}
-	if src.Kind == catalog.Webhook {
-		spec.takeOwnEventID(sch)
-	}
 	return &mapping{Writer: w, src: src, spec: spec, block: b, sch: sch, parked: slices.Clone(b.Parked)}, nil
 }
 
@@ -456,6 +453,9 @@ func (m *mapping) finishPart(res ingest.Result, batch *tabular.Batch, p *write.M
 	if len(kept) > 0 && len(kept) < len(accepted) {
 		part.Part = change.Pick(res.Part, kept)
 	}
+	if events, ok := part.Part.(*change.Track); ok && len(kept) > 0 && m.identifiesByRecord(p) {
+		m.identifyByRecord(events, p.Event, part.rows)
+	}
 	return part
 }
 
@@ -597,7 +597,7 @@ func (m *mapping) parkedOf(r rejection, contact string) Parked {
 func (m *mapping) recognisesRetries() bool {
 	ev, isEvents := m.sch.Event(m.src.Target)
 	if isEvents && !ev.Object {
-		return ev.IDProp != 0 || givesIDs(m.spec.stmt) && !m.spec.impliesEventID
+		return ev.IDProp != 0 || givesIDs(m.spec.stmt)
 	}
 	return m.spec.time != nil
 }

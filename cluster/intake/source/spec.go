@@ -10,7 +10,6 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/parse"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // Spec is the parsed definition of a webhook or Kafka source: its mapping, as a COPY without a file, and the options that affect rows.
@@ -22,8 +21,6 @@ type Spec struct {
 	dialect  tabular.Dialect
 	provider *provider // nil without a preset
 	origin   []string  // the metadata that the expressions read, without catalog.RecordPrefix
-
-	impliesEventID bool // takeOwnEventID has added to stmt
 }
 
 // SpecOf parses a stored definition.
@@ -63,17 +60,6 @@ func newSpec(stmt *ast.CreateSource, d *catalog.SourceDefinition) (*Spec, error)
 		s.applyPreset(p, d.Options[optionContactKey])
 	}
 	return s, nil
-}
-
-// takeOwnEventID has a webhook's list that says nothing of event ids take a record's key event_id, as a batch does. A list that reads the
-// key for something else has given it another meaning.
-func (s *Spec) takeOwnEventID(sch *schema.Schema) {
-	ev, exists := sch.Event(s.stmt.Target.Name)
-	if !exists || ev.Object || ev.IDProp != 0 || s.provider != nil || givesIDs(s.stmt) || slices.Contains(keysOf(s.stmt), "event_id") {
-		return
-	}
-	s.stmt.Map = append(slices.Clip(s.stmt.Map), ast.Assign{Name: nameOf("event_id"), X: new(nameOf("event_id"))})
-	s.impliesEventID = true
 }
 
 // assigned returns the expression that the mapping assigns to a column. The default is the key of the same name.
