@@ -343,6 +343,9 @@ func (o *orderedRows) lastWrite(at cell, values, written []column.AttrChunk) int
 	if time, ok := o.order.times[at]; ok {
 		return time
 	}
+	if o.part.Messages.AreVersions {
+		return o.lastVersion(at, values, written)
+	}
 	if time, ok := intAt(written, at.row); ok {
 		return time
 	}
@@ -352,6 +355,35 @@ func (o *orderedRows) lastWrite(at cell, values, written []column.AttrChunk) int
 	// The value is from before the shard kept order. All that is known of it is that it is not older than its contact.
 	created, _ := intAt(o.s.AttrChunks(schema.AttrCreatedAt), at.row)
 	return min(created, o.order.since)
+}
+
+// lastVersion is lastWrite for change.Messages.AreVersions. The time of a load says nothing about the age of its values, but a version
+// that was stored together with them does. A value without either loses against every row.
+func (o *orderedRows) lastVersion(at cell, values, written []column.AttrChunk) int64 {
+	time, isNoted := intAt(written, at.row)
+	if !isNoted && (at.attr == schema.AttrCreatedAt || !hasValue(values, at.row)) {
+		return never
+	}
+	attr, exists := o.schema.AttrByID(schema.AttrID(o.part.Messages.VersionAttr))
+	if exists && (attr.Type.Kind == schema.KindTimestamp || attr.Type.Kind == schema.KindDate) {
+		version, hasVersion := intAt(o.s.AttrChunks(attr.ID), at.row)
+		if attr.Type.Kind == schema.KindDate {
+			const hour = 3_600_000
+			version = version*24*hour - 14*hour // the day's start in the earliest zone
+		}
+		versionTime, isVersionNoted := intAt(o.s.AttrChunks(attr.ID|hiddenColumn), at.row)
+		switch {
+		case !hasVersion, isNoted != isVersionNoted, time != versionTime:
+		case isNoted:
+			return min(version, time)
+		default:
+			return min(version, o.order.since)
+		}
+	}
+	if !isNoted {
+		return never
+	}
+	return time
 }
 
 // stampCells fills the write times of a column of a statement or a file, whose cells all count.

@@ -107,7 +107,7 @@ func (r Record) storeOptOutsOfContacts(ctx context.Context, part *change.Upsert)
 
 // writeCells writes some cells of a part into the contacts that exist.
 func (r Record) writeCells(ctx context.Context, part *change.Upsert, written map[Cell]bool) error {
-	noes := &change.Upsert{Existing: true}
+	noes := &change.Upsert{Existing: true, Messages: change.Messages{AreVersions: part.Messages.AreVersions, VersionAttr: part.Messages.VersionAttr}}
 	var values change.Rows
 	for row := range part.Rows() {
 		hasBegun := false

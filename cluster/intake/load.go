@@ -387,6 +387,7 @@ func isMessage(p change.Part) bool {
 	}
 	undated := *messages
 	undated.Times = nil
+	undated.AreVersions = false
 	return undated.Any()
 }
 

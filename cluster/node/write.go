@@ -113,7 +113,7 @@ func versionOfPart(part change.Part) uint64 {
 	t, isTrack := part.(*change.Track)
 	o, isObjects := part.(*change.Objects)
 	switch {
-	case isUpsert && (u.Messages.Nulls.Len() > 0 || u.Messages.Nested != nil):
+	case isUpsert && (u.Messages.Nulls.Len() > 0 || u.Messages.Nested != nil || u.Messages.AreVersions):
 		return catalog.VersionOfSafeDefaults
 	case change.PreconditionOf(part) != nil:
 		return catalog.VersionOfPreconditions

@@ -430,7 +430,7 @@ func (t *mappedBatch) part(cols []change.Column) change.Part {
 				t.skipEmptyCells(&cols[i])
 			}
 		}
-		return &change.Upsert{Existing: !t.m.plan.CreatesContacts(), OnlyNew: t.m.plan.OnlyNew, IDs: t.ids.Texts, Cols: cols, Messages: change.Messages{Times: t.versions}}
+		return &change.Upsert{Existing: !t.m.plan.CreatesContacts(), OnlyNew: t.m.plan.OnlyNew, IDs: t.ids.Texts, Cols: cols, Messages: t.versionsOfContacts(t.versions)}
 	case ev.Object:
 		return &change.Objects{Event: ev.ID, IDs: t.ids.Texts, Objects: t.keys.Texts, Props: cols, Messages: change.Messages{Times: t.versions}}
 	}

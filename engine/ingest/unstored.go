@@ -72,7 +72,7 @@ func (t *mappedBatch) unstored(cols []change.Column) []Unstored {
 	case u.Rows == nil:
 		return nil
 	case p.Event == nil:
-		u.Part = &change.Upsert{IDs: ids, Cols: values.Columns(), Messages: change.Messages{Times: versions}}
+		u.Part = &change.Upsert{IDs: ids, Cols: values.Columns(), Messages: t.versionsOfContacts(versions)}
 	case p.Event.Object:
 		u.Part = &change.Objects{Event: p.Event.ID, IDs: ids, Objects: objects, Props: values.Columns(), Messages: change.Messages{Times: versions}}
 	default:

@@ -22,3 +22,11 @@ func (t *mappedBatch) versionTimes() []int64 {
 	}
 	return times
 }
+
+// versionsOfContacts returns the messages of rows of contacts with such times, which may be nil.
+func (t *mappedBatch) versionsOfContacts(times []int64) change.Messages {
+	if times == nil {
+		return change.Messages{}
+	}
+	return change.Messages{Times: times, AreVersions: true, VersionAttr: uint32(t.m.plan.VersionAttr)}
+}

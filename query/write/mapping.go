@@ -44,6 +44,7 @@ type MappingPlan struct {
 
 	// VersionTime is the TIMESTAMP that dates a row of contacts or objects, by the option time. It is nil without that option.
 	VersionTime plan.Expr
+	VersionAttr schema.AttrID // the attribute of contacts that stores that column; 0 if there is none
 
 	Where plan.Expr // a row is left out unless this is true; nil takes all
 

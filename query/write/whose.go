@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -130,6 +131,18 @@ func (m *mapper) versionTime() error {
 	o, err := m.Operand(column)
 	if err != nil {
 		return err
+	}
+	stored, _ := m.sch.Attr(ast.Dotted(column.Parts))
+	m.out.VersionAttr = stored.ID
+	for _, a := range m.out.Attrs {
+		x := a.X
+		if cast, isCast := x.(*plan.Cast); isCast {
+			x = cast.X
+		}
+		from, isCopied := x.(*plan.Prop)
+		if own, isColumn := o.E.(*plan.Prop); isCopied && isColumn && from.ByEvent[0] == own.ByEvent[0] {
+			m.out.VersionAttr = a.Attr.ID
+		}
 	}
 	m.out.VersionTime, err = m.Assigned(ast.Dotted(column.Parts), schema.Type{Kind: schema.KindTimestamp}, o)
 	return err

@@ -36,6 +36,10 @@ type Messages struct {
 	// Nested has those attributes of an Upsert that were flattened from objects without a dot in their names. An entry of Nulls for such an
 	// object keeps their older values out too. It is for the whole part, and counts only with Times.
 	Nested []NestedAttr
+	// AreVersions says that the Times of an Upsert come from a column of the rows, which earlier writes may have stored in VersionAttr
+	// without naming it. That attribute then dates the values which were written with it. It is 0 if there is none.
+	AreVersions bool
+	VersionAttr uint32
 }
 
 // NestedAttr says that an attribute lies within the object that has the first ObjectBytes of its name.
@@ -89,7 +93,7 @@ func (m *Messages) NullsAt(row int) iter.Seq[uint64] {
 
 // Any says whether the rows come from messages.
 func (m *Messages) Any() bool {
-	return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Positions != nil || m.Resent || m.Groups != nil || m.Nulls.Len() > 0 || m.Nested != nil
+	return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Positions != nil || m.Resent || m.Groups != nil || m.Nulls.Len() > 0 || m.Nested != nil || m.AreVersions
 }
 
 // MessagesOf returns the messages of a part, or nil for a kind of part that has none.
@@ -164,6 +168,7 @@ func (m *Messages) pick(mem *Memory, rows []uint32) Messages {
 	picked := Messages{
 		Times: pickSlice(mem, m.Times, rows), Earliest: pickSlice(mem, m.Earliest, rows), IDs: pickSlice(mem, m.IDs, rows),
 		Positions: pickSlice(mem, m.Positions, rows), Resent: m.Resent, MayRepeat: m.MayRepeat, Groups: m.Groups.pick(mem, rows), Nested: m.Nested,
+		AreVersions: m.AreVersions, VersionAttr: m.VersionAttr,
 	}
 	if m.Nulls.Len() > 0 {
 		picked.Nulls = pickStrings(mem, &m.Nulls, rows)
@@ -196,10 +201,11 @@ const repeatableIDs = 2
 
 // The bits of the byte that follows the ids.
 const (
-	resentFlag = 1 << iota
-	groupsFlag // needs data format 17
-	nullsFlag  // needs data format 19
-	nestedFlag // needs data format 19
+	resentFlag   = 1 << iota
+	groupsFlag   // needs data format 17
+	nullsFlag    // needs data format 19
+	nestedFlag   // needs data format 19
+	versionsFlag // needs data format 19
 	messageFlagsEnd
 )
 
@@ -229,7 +235,13 @@ func (e *encoder) messages(m *Messages, rows int) {
 	if m.Nested != nil {
 		flags |= nestedFlag
 	}
+	if m.AreVersions {
+		flags |= versionsFlag
+	}
 	e.byte(flags)
+	if m.AreVersions {
+		e.uint(uint64(m.VersionAttr))
+	}
 	if m.Groups != nil {
 		e.groups(m.Groups)
 	}
@@ -264,6 +276,10 @@ func (d *decoder) partOfMessages() Part {
 	}
 	flags := d.byteBelow(messageFlagsEnd, "flags of messages")
 	m.Resent = flags&resentFlag != 0
+	m.AreVersions = flags&versionsFlag != 0
+	if m.AreVersions {
+		m.VersionAttr = d.uint32()
+	}
 	if flags&groupsFlag != 0 {
 		m.Groups = d.groups(rows)
 	}
