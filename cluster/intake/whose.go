@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/musterdb/muster/cluster/intake/finder"
@@ -39,7 +40,7 @@ func (req *Request) statement() *ast.CopyFrom {
 // findWith returns how the rows of a request find their contacts.
 func (req *Request) findWith(f *finder.Finder) ingest.Find {
 	return func(ctx context.Context, values []string, more bool) ([]ingest.Match, error) {
-		return f.Find(ctx, finder.Question{Base: req.Base, By: req.By, Values: values, More: more, Permit: req.Permit})
+		return f.Find(ctx, finder.Question{Base: req.Base, By: cmp.Or(req.By, "id"), Values: values, More: more, Permit: req.Permit})
 	}
 }
 

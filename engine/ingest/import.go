@@ -40,7 +40,7 @@ type Config struct {
 	// Fit applies schema changes and returns the new schema. It must first wait until all previously mapped rows are written.
 	Fit  func(context.Context, []write.Field) (*schema.Schema, error)
 	Find Find // needed where the statement has BY
-	// Peek is a Find that leaves no trace, for values that may be no row's. It may be nil.
+	// Peek is a Find that leaves no trace, for values that may be no row's. Without BY it finds ids. It may be nil.
 	Peek Find
 	// FindIDs may be nil.
 	FindIDs FindIDs

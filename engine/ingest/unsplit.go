@@ -1,9 +1,12 @@
 package ingest
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"slices"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/bind"
@@ -29,7 +32,7 @@ func (im *Import) addUnsplit(ctx context.Context, b *tabular.Batch, res *Result)
 	isCertain := map[int64]bool{}
 	for line, ways := range im.mapSplits(ctx, b) {
 		number := b.RowErrors[line].Row
-		row, isEnough := im.agreedRow(ways, deciding)
+		row, isEnough := im.agreedRow(ways, deciding, b.IsShortLine(line))
 		isCertain[number] = isEnough
 		if _, isContact := row.(*change.Upsert); isContact || isEnough {
 			res.Unstored = append(res.Unstored, Unstored{Part: row, Rows: []int64{number}})
@@ -109,6 +112,7 @@ func (im *Import) mapSplits(ctx context.Context, b *tabular.Batch) map[int]chang
 	for row, i := range res.Kept(splits) {
 		rowsOf[lines[i]] = append(rowsOf[lines[i]], uint32(row))
 	}
+	im.preferStoredContacts(ctx, res.Part, rowsOf)
 	for _, number := range res.Filtered {
 		delete(rowsOf, lines[number-1])
 	}
@@ -119,14 +123,35 @@ func (im *Import) mapSplits(ctx context.Context, b *tabular.Batch) map[int]chang
 	return ways
 }
 
+// preferStoredContacts leaves a line only the ways that name a stored contact, if it has any. An id that has swallowed the next field is
+// nobody's.
+func (im *Import) preferStoredContacts(ctx context.Context, ways change.Part, rowsOf map[int][]uint32) {
+	if im.cfg.Peek == nil || im.cfg.Stmt.By != nil {
+		return
+	}
+	var ids []string
+	for _, id := range change.Contacts(ways) {
+		ids = append(ids, string(id))
+	}
+	found, err := im.cfg.Peek(ctx, ids, false)
+	if err != nil || len(found) != len(ids) { // the lines stay open, and their reasons say so
+		return
+	}
+	for line, rows := range rowsOf {
+		if stored := slices.DeleteFunc(slices.Clone(rows), func(row uint32) bool { return found[row].ID == "" }); len(stored) > 0 {
+			rowsOf[line] = stored
+		}
+	}
+}
+
 // agreedRow returns a row with the cells that all rows of a part have in common, or nil if they are not about the same contact or object.
-// isEnough says that these include all deciding ones.
-func (im *Import) agreedRow(ways change.Part, deciding []uint32) (_ change.Part, isEnough bool) {
+// isEnough says that these include all deciding ones. Any text fits a column of texts, so in a short line none is known to be in its place.
+func (im *Import) agreedRow(ways change.Part, deciding []uint32, isShort bool) (_ change.Part, isEnough bool) {
 	first := change.Pick(ways, []uint32{0})
 	var contact []byte
 	for row, id := range change.Contacts(ways) {
 		objects, isObjects := ways.(*change.Objects)
-		if row > 0 && !slices.Equal(id, contact) || isObjects && !slices.Equal(objects.Objects.At(row), objects.Objects.At(0)) {
+		if row > 0 && !slices.Equal(id, contact) || bytes.ContainsRune(id, utf8.RuneError) || isObjects && !slices.Equal(objects.Objects.At(row), objects.Objects.At(0)) {
 			return nil, false
 		}
 		contact = id
@@ -136,7 +161,7 @@ func (im *Import) agreedRow(ways change.Part, deciding []uint32) (_ change.Part,
 	values.Begin()
 	for _, c := range change.Columns(ways) {
 		v := c.Stored(0)
-		agree := im.storesAs(ways, c)
+		agree := im.storesAs(ways, c) && !strings.ContainsRune(v.S, utf8.RuneError) && (!isShort || !v.Null() && v.Kind != schema.KindText)
 		for row := range change.PartRowCount(ways) {
 			other := c.Stored(row)
 			agree = agree && other.Kind == v.Kind && other.I == v.I && other.F == v.F && other.S == v.S && slices.Equal(other.Set, v.Set)

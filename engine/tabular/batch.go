@@ -169,7 +169,7 @@ type Batch struct {
 	halved       map[uint64]bool // the hashes of the texts in which half of a surrogate pair was replaced
 	rejectedHash xxh3.Hasher     // content of rows with errors
 	buf          []byte          // for hashing
-	overlong     overlongLines
+	unsplit      unsplitLines
 }
 
 // Column returns the column with that name.
@@ -209,7 +209,7 @@ func (b *Batch) reset(first int64) {
 	b.Each = ""
 	b.Element = b.Element[:0]
 	b.RowErrors = nil
-	b.overlong = overlongLines{}
+	b.unsplit = unsplitLines{}
 	b.halved = nil
 	b.rejectedHash.Reset()
 	for i := range b.Columns {

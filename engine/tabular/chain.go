@@ -239,7 +239,7 @@ func (c *Chain) align(b *Batch) error {
 	for _, row := range b.Row {
 		out.Row = append(out.Row, row+rowsBefore)
 	}
-	out.overlong = b.overlong
+	out.unsplit = b.unsplit
 	out.RowErrors = slices.Clone(b.RowErrors)
 	for i := range out.RowErrors {
 		out.RowErrors[i].Row += rowsBefore

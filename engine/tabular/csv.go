@@ -238,7 +238,7 @@ func (c *csvReader) add(b *Batch, row csvRow) {
 	if reason != "" {
 		b.addError(row.line, column, reason, row.raw)
 		if row.bad == "" {
-			c.keepOverlong(b)
+			c.keepUnsplit(b)
 		}
 		switch rejected := &b.RowErrors[len(b.RowErrors)-1]; reason {
 		case totalsOrRow:

@@ -8,22 +8,24 @@ import (
 )
 
 // A line of a CSV with more fields than its header has some cells with an unquoted delimiter, and nothing says which. It is rejected. But
-// what is the same under every way to join its fields is certain, and may be an opt-out.
+// what is the same under every way to join its fields is certain, and may be an opt-out. A line with too few fields is read as cut short,
+// and one with bytes of another encoding has U+FFFD in their place.
 
 // maxSplits bounds the ways to read one line, and so the work that a rejected row causes.
 const maxSplits = 1024
 
-// overlongLines are those lines of a batch.
-type overlongLines struct {
+// unsplitLines are those lines of a batch.
+type unsplitLines struct {
 	header []string
 	comma  byte
-	lines  []overlongLine
+	lines  []unsplitLine
 	fields int // of all lines
 }
 
-type overlongLine struct {
+type unsplitLine struct {
 	rejection int // its index in Batch.RowErrors
 	fields    []splitField
+	isShort   bool
 }
 
 type splitField struct {
@@ -31,26 +33,29 @@ type splitField struct {
 	quoted, isNull bool
 }
 
-// keepOverlong keeps the fields of the row that was just rejected, if it has too many.
-func (c *csvReader) keepOverlong(b *Batch) {
+// keepUnsplit keeps the fields of the row that was just rejected.
+func (c *csvReader) keepUnsplit(b *Batch) {
 	const maxFields = 1 << 18
-	o := &b.overlong
-	if len(c.fields) <= len(c.header) || c.excess > 0 || o.fields+len(c.fields) > maxFields {
+	o := &b.unsplit
+	if c.excess > 0 || o.fields+max(len(c.fields), len(c.header)) > maxFields {
 		return
 	}
-	line := overlongLine{len(b.RowErrors) - 1, make([]splitField, len(c.fields))}
+	line := unsplitLine{len(b.RowErrors) - 1, make([]splitField, len(c.fields)), len(c.fields) < len(c.header)}
 	for i, f := range c.fields {
 		line.fields[i] = splitField{string(f.text), f.quoted, len(f.text) == 0 || c.dialect.Nulls != nil && c.dialect.isNull(f.text)}
 	}
+	for len(line.fields) < len(c.header) {
+		line.fields = append(line.fields, splitField{isNull: true})
+	}
 	o.header, o.comma = c.header, c.comma
 	o.lines = append(o.lines, line)
-	o.fields += len(c.fields)
+	o.fields += len(line.fields)
 }
 
-// Splits returns a batch with a row for each way to read the rejected lines that have too many fields. It has all ways of a line or none,
+// Splits returns a batch with a row for each way to read the rejected lines. It has all ways of a line or none,
 // and is nil if it would be empty. lines has, for each of its rows, the index of the line in b.RowErrors.
 func (b *Batch) Splits() (splits *Batch, lines []int) {
-	o := &b.overlong
+	o := &b.unsplit
 	splits = &Batch{First: 1}
 	var places []int // of the columns in the header
 	for i := 0; i < len(b.Columns) && o.lines != nil; i++ {
@@ -86,7 +91,13 @@ func (b *Batch) Splits() (splits *Batch, lines []int) {
 	return splits, lines
 }
 
-func (o *overlongLines) addCell(c *Column, row int, fields []splitField) {
+// IsShortLine says whether one of RowErrors is a line with too few fields.
+func (b *Batch) IsShortLine(rejection int) bool {
+	i, found := slices.BinarySearchFunc(b.unsplit.lines, rejection, func(l unsplitLine, n int) int { return l.rejection - n })
+	return found && b.unsplit.lines[i].isShort
+}
+
+func (o *unsplitLines) addCell(c *Column, row int, fields []splitField) {
 	if len(fields) == 1 && fields[0].isNull {
 		c.null(row)
 		return
@@ -100,7 +111,7 @@ func (o *overlongLines) addCell(c *Column, row int, fields []splitField) {
 
 // ways returns each way to join the fields into so many cells, as the first field of each cell and then the number of fields. A quoted field
 // is a whole cell. It returns nil if there are more than maxSplits.
-func (l overlongLine) ways(cells int) (all [][]int) {
+func (l unsplitLine) ways(cells int) (all [][]int) {
 	var joints []int // the fields that may continue the one before them
 	for i := 1; i < len(l.fields); i++ {
 		if !l.fields[i-1].quoted && !l.fields[i].quoted {

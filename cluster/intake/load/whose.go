@@ -37,6 +37,9 @@ func (l *loader) peekContacts(ctx context.Context, values []string, _ bool) ([]i
 }
 
 func (l *loader) soughtOf(values []string, more bool) client.Sought {
+	if l.Stmt.By == nil {
+		return client.Sought{By: "id", Values: values}
+	}
 	return client.Sought{By: ast.Dotted(l.Stmt.By.Parts), Values: values, More: more, Creates: slices.ContainsFunc(l.Stmt.Options, createsMissing)}
 }
 
