@@ -71,7 +71,7 @@ func TestUploadEqualsCopy(t *testing.T) {
 	uploaded.must("shop", "CREATE ATTRIBUTE age INT")
 	copied.must("shop", "CREATE ATTRIBUTE age INT")
 	dry := uploaded.upload(fmt.Sprintf(statement, "a.csv", "WITH (dry_run)"), file.String()).lastLine(t).Result
-	if got := fmt.Sprint(dry.Stored, dry.Rejections, dry.FileColumns); got != `8203 [{8204 age "many" is not a number}] [id joined zip age]` {
+	if got := fmt.Sprint(dry.Stored, dry.Rejections, dry.FileColumns); got != `8203 [{8204 age "many" is not a number wrong_type many INT "many" is not a number}] [id joined zip age]` {
 		t.Error(got)
 	}
 	if got := fmt.Sprint(dry.Columns); !strings.Contains(got, "{zip TEXT zip true leading zeros [10115") {
@@ -102,7 +102,8 @@ func TestUploadCountsAndListsAllRejectedRows(t *testing.T) {
 		if len(reasons) != 2 || reasons[0].Rows != tabular.BatchRows || len(reasons[0].Examples) != 3 {
 			t.Fatal(reasons)
 		}
-		if got := fmt.Sprint(reasons[1]); got != `{column age: … is not a number 2 [{8194 age "many" is not a number} {8195 age "few" is not a number}] false false <nil>}` {
+		if got := fmt.Sprint(reasons[1]); got != `{column age: … is not a number 2 [{8194 age "many" is not a number wrong_type many INT "many" is not a number} `+
+			`{8195 age "few" is not a number wrong_type few INT "few" is not a number}] false false <nil>}` {
 			t.Error(got)
 		}
 		listed := 0
@@ -291,7 +292,7 @@ func TestUploadTellsRejectionsAndNotesAsData(t *testing.T) {
 	d.must("shop", "UPSERT CONTACT 'a' SET email = 'o''x@example.com'")
 	d.must("shop", "UPSERT CONTACT 'b' SET email = 'o''x@example.com'")
 	d.must("shop", "UPSERT CONTACT 'c' SET email = 'c@example.com'")
-	const file = "mail,age,city\no'x@example.com,1,\nc@example.com,n/a,\nd@example.com,1,\n,1,\nc@example.com,2,NULL\n"
+	const file = "mail,age,city\no'x@example.com,1,\nc@example.com,n/a,\nd@example.com,1,\n,1,\nc@example.com,2,NULL\nc@example.com,2,Ulm\n"
 	result := d.upload("COPY contacts FROM 'a.csv' (*, id BY email = mail) ON ERROR SKIP", file).lastLine(t).Result
 	var got strings.Builder
 	for _, row := range result.Rejections {

@@ -20,9 +20,9 @@ func TestCopyInfersTypes(t *testing.T) {
 	// As a spreadsheet of another country saves it, events and JSON alike.
 	s.run(exitOK, fmt.Sprintf("COPY sale FROM '%s' (*, contact = Kunde, time = Datum)", s.file("de.csv", "Kunde;Datum;Betrag\n1;19.07.2026;95,30\n2;03.07.2026;1.000,00\n")))
 	s.is("SELECT contact, time, Betrag FROM sale ORDER BY contact", "1,2026-07-19T00:00:00Z,95.30\n2,2026-07-03T00:00:00Z,1000.00")
-	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY buy FROM '%s' WITH (null = 'note=later')", s.file("j.ndjson", `{"contact":"a","time":"2026-01-02","total":12}
+	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY buy FROM '%s'", s.file("j.ndjson", `{"contact":"a","time":"2026-01-02","total":12}
 {"contact":"b","time":"2026-01-02","total":12.5,"note":"2026-01-01"}
-{"contact":"b","time":"2026-01-02","note":"later"}`))), "new of buy: total DECIMAL", "note DATE")
+{"contact":"b","time":"2026-01-02","note":"later"}`))), "new of buy: total DECIMAL", "note TEXT")
 	s.is("SELECT sum(total) FROM buy", "24.500000")
 
 	// A value far behind the first block counts too.

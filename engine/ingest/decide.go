@@ -62,6 +62,7 @@ func (im *Import) decide() (*decision, error) {
 		return nil, err
 	}
 	im.found = found
+	im.rememberOrderOfVersions(d.plan)
 	forms := make([]*tabular.Form, len(found))
 	for i := range found {
 		forms[i] = found[i].Form
@@ -84,6 +85,18 @@ func (im *Import) decide() (*decision, error) {
 		c.clearsAbsent = im.cfg.Snapshot && slices.ContainsFunc(c.sources, func(column int) bool { return d.columns[column].Keyed })
 	}
 	return d, nil
+}
+
+// rememberOrderOfVersions keeps the order of the dates that the option time reads. Their column need not be stored, so no field could.
+func (im *Import) rememberOrderOfVersions(p *write.MappingPlan) {
+	if p.VersionTime == nil {
+		return
+	}
+	for _, column := range columnsUnder(p.VersionTime) {
+		if orders := im.found[column].Shown(schema.Type{Kind: schema.KindTimestamp}).Orders; orders != "" {
+			im.cfg.Accepted.Give(tabular.QuestionDateOrder, im.columns[column].Name, orders)
+		}
+	}
 }
 
 func (im *Import) findings(d *decision) []tabular.Finding {
@@ -152,7 +165,7 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 		for _, i := range t.columns {
 			uses[i].Inferred = uses[i].Inferred || t.inferred || isNew
 			uses[i].Computed = uses[i].Computed || isComputed(t)
-			uses[i].GivesType = uses[i].GivesType || isNew && !isComputed(t) && !im.isConverted(t.name)
+			uses[i].GivesType = uses[i].GivesType || im.cfg.Accepted != nil && isNew && !isComputed(t) && !im.isConverted(t.name)
 			uses[i].Identifies = uses[i].Identifies || im.identifies(p, &t)
 			uses[i].JoinsIntegers = uses[i].JoinsIntegers || t.x == p.Key && im.joinsIntegers(p)
 		}
@@ -170,7 +183,11 @@ func (im *Import) uses(p *write.MappingPlan, d *decision) []tabular.Use {
 			return u
 		}
 		for _, r := range t.readings {
-			read(r.column).As(r.as, t.name)
+			u := read(r.column)
+			u.As(r.as, t.name)
+			if t.x == p.VersionTime {
+				u.Known = u.Known.With(schema.Form{Orders: im.cfg.Accepted.Stored(tabular.QuestionDateOrder, im.columns[r.column].Name)})
+			}
 		}
 		if i, direct := directColumn(t.x); direct && t.typ.Kind == schema.KindText {
 			read(i).AsFormer(t.form.Was, t.name)

@@ -32,7 +32,7 @@ type Config struct {
 	RejectsUndeclared bool
 	// OnlyNamed, unless nil, says which columns * leaves out.
 	OnlyNamed func(column string) bool
-	// Accepted, unless nil, says that the caller can answer questions about the cells of identifying columns.
+	// Accepted, unless nil, says that the caller can answer questions that only a COPY asks.
 	Accepted *tabular.Acceptance
 	// Identifiers are the properties that tell events apart, beside their contact and event_id.
 	Identifiers []string

@@ -38,15 +38,17 @@ type advisedError struct {
 }
 
 func advise(err error, advice string, choices ...Choice) error {
-	return advisedError{err, advice, choices}
+	return &advisedError{err, advice, choices}
 }
 
-func (e advisedError) Error() string { return Notice{Text: e.error.Error(), Advice: e.advice}.String() }
-func (e advisedError) Unwrap() error { return e.error }
+func (e *advisedError) Error() string {
+	return Notice{Text: e.error.Error(), Advice: e.advice}.String()
+}
+func (e *advisedError) Unwrap() error { return e.error }
 
 // CauseOf returns the Problem and the Choices of an error of reading.
 func CauseOf(err error) Cause {
-	advised, ok := errors.AsType[advisedError](err)
+	advised, ok := errors.AsType[*advisedError](err)
 	if !ok {
 		return Cause{}
 	}

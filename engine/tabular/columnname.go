@@ -23,22 +23,9 @@ var (
 		"amount", "balance", "cost", "discount", "fee", "paid", "price", "revenue", "shipping", "spend", "spent", "subtotal", "sum", "tax", "taxes",
 		"total", "value", "betrag", "preis", "umsatz",
 	}
-	setWords  = []string{"tags", "labels", "groups", "interests", "categories"}
-	listWords = []string{"id", "ids", "list", "lists", "items", "products", "segments", "teams", "gruppen", "kategorien", "listen"}
-	codeWords = []string{
-		"id", "no", "nr", "number", "nummer", "code", "sku", "ean", "ref", "reference", "version", "zip", "zipcode", "postcode", "postalcode", "plz",
-		"phone", "mobile",
-	}
+	setWords     = []string{"tags", "labels", "groups", "interests", "categories"}
 	instantWords = []string{"at", "time", "timestamp", "ts", "datetime", "created", "updated"}
 )
-
-// namesCodes says whether a column is called like one of codes: zip, "Order No.", customerId. Only the last word counts, as
-// number_of_orders shows.
-func namesCodes(name string) bool {
-	var buf [64]byte
-	words := bytes.TrimRight(appendWords(buf[:0], name), " ")
-	return slices.Contains(codeWords, string(words[bytes.LastIndexByte(words, ' ')+1:]))
-}
 
 // namesDays says whether a column is called like one of days or times: signup_date, "Created At", birthday.
 func namesDays(name string) bool { return hasWord(name, dayWords) || hasWord(name, birthWords) }

@@ -47,6 +47,7 @@ type csvReader struct {
 	sheets      *Notice     // on the other sheets of a workbook; nil without any
 	subheaders  [][]string  // the cells of the lines that may be labels
 	answers     fileAnswers
+	canAsk      bool // see Options
 	readsAll    bool // the caller takes every column
 	lostColumn  int  // like unnamed, but never the first column, in which pandas and R number the rows
 
@@ -93,7 +94,7 @@ func newCSV(r *bufio.Reader, opt Options) (source, error) {
 	c := &csvReader{
 		lines: lineBuffer{r: r, line: int64(l.lines) + 1}, comma: l.comma, quote: l.quote, escaped: opt.Dialect.backslash == backslashBeforeQuotes, comments: l.commented, dialect: opt.Dialect, form: opt.Dialect.form(),
 		quoting: newQuoting(head, l, opt), padded: l.padded, headerIsRow: l.headerIsRow, totals: opt.totalsRule(), wanted: opt.wanted(), listed: opt.listed(),
-		answers: answers, readsAll: opt.Only == nil,
+		answers: answers, readsAll: opt.Only == nil, canAsk: opt.CanAsk,
 		slowPathOnly: l.comma >= utf8.RuneSelf || strings.IndexByte(" \r'=", l.comma) >= 0, // these have a meaning of their own beside a field
 	}
 	_, _ = r.Discard(l.above)

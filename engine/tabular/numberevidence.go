@@ -2,7 +2,6 @@ package tabular
 
 import (
 	"fmt"
-	"math/bits"
 	"net/netip"
 	"slices"
 	"strings"
@@ -43,13 +42,12 @@ type numberEvidence struct {
 	// The first cells whose spelling may say more than their value.
 	zeros, long, phone, plus, exponent, percent, code, twin exampleCell
 
-	padded              exampleCell   // the first of digits alone that begins with a zero
-	priced, otherPriced exampleCell   // the first with a currency, and with a second one
-	list                exampleCell   // the first that may be a list of ids
-	commas              commaEvidence // of those
-	noLists             bool          // some cell has a sign, a unit or decimals that no list has
-	touchesLetters      bool          // some code begins with letters that touch its digits or their hyphen
-	parenthesised       int64         // cells
+	padded              exampleCell // the first of digits alone that begins with a zero
+	priced, otherPriced exampleCell // the first with a currency, and with a second one
+	list                exampleCell // the first that may be a list of ids
+	noLists             bool        // some cell has a sign, a unit or decimals that no list has
+	touchesLetters      bool        // some code begins with letters that touch its digits or their hyphen
+	parenthesised       int64       // cells
 
 	tenths *[2][maxVersion * 10 / 64]uint64 // numbers that were written like 1.1 and like 1.10, a bit for each
 }
@@ -179,7 +177,6 @@ func (n *numberEvidence) written(text string, json bool, line int64) bool {
 	}
 	if mayBeList(text) {
 		n.list.keep(text, line)
-		n.commas.add(text)
 	} else {
 		n.noLists = n.noLists || !isDigits(text)
 	}
@@ -288,25 +285,6 @@ func mayBeList(text string) bool {
 		}
 	}
 	return strings.Contains(text, ",")
-}
-
-// commaEvidence is how the cells that may be lists differ from numbers with a decimal comma.
-type commaEvidence struct {
-	lengths    uint64 // bit n: some cell has n digits after its comma
-	endsInZero bool
-	hasSeveral bool // commas in one cell
-}
-
-func (c *commaEvidence) add(text string) {
-	_, after, _ := strings.Cut(text, ",")
-	c.lengths |= 1 << min(len(after), 63)
-	c.endsInZero = c.endsInZero || strings.HasSuffix(after, "0")
-	c.hasSeveral = c.hasSeveral || strings.Contains(after, ",")
-}
-
-// suggestLists says whether no format of numbers writes the cells so. One has either a fixed number of decimals, or no zero at the end.
-func (c commaEvidence) suggestLists() bool {
-	return c.hasSeveral || c.endsInZero && bits.OnesCount64(c.lengths) > 1
 }
 
 // byValue observes a number whose scale must be derived from its value. If it has decimals, its scale counts as least or more.

@@ -22,7 +22,7 @@ func marksOf(letters string) scalar.Mark {
 
 // decideNumbers decides how the column's numbers are read, or what must be asked first.
 func (f *Finding) decideNumbers(delimiter byte) {
-	f.decideLists(delimiter)
+	f.decideLists()
 	f.decideMark(delimiter)
 	f.decideZeros()
 	f.decidePercent()
@@ -35,13 +35,9 @@ func (f *Finding) decideNumbers(delimiter byte) {
 }
 
 // decideLists asks before commas alone make a new column a number, or give an inferred INT decimals: 3,1 and 3,10 may be lists of ids.
-// Spreadsheets put semicolons between the fields where the comma is the decimal mark. There it takes a sign of lists to ask.
-func (f *Finding) decideLists(delimiter byte) {
+func (f *Finding) decideLists() {
 	e, n := f.evidence, &f.evidence.numbers
 	mayBeLists := n.list.text != "" && !n.noLists && e.all&asNumber != 0 && len(n.losses(true)) == 0
-	if delimiter == ';' {
-		mayBeLists = mayBeLists && (n.commas.suggestLists() || hasWord(e.name, listWords) || hasWord(e.name, setWords))
-	}
 	takesAnyType := e.use.Inferred && !e.use.Computed && !e.inPath && (e.use.New || !e.use.fractional)
 	if !mayBeLists || !takesAnyType || e.form.Mark != 0 || e.use.Known.Marks != "" {
 		return

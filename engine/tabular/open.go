@@ -91,6 +91,8 @@ type Options struct {
 	IDs []string
 	// Times names the columns that give an event its time. A line of totals without one cannot be a row.
 	Times []string
+	// CanAsk says that the caller can answer whether a line below the header has labels. Otherwise it is a row, unless that was declared.
+	CanAsk bool
 	// Remembered has the Batch.Answered of earlier loads into the same table.
 	Remembered string
 	// Only names the columns that are used; nil means all. In other columns an invalid cell becomes null instead of rejecting its

@@ -10,9 +10,10 @@ import (
 	"github.com/musterdb/muster/query/typing"
 )
 
-// Survey tools write one or two lines of labels below the names of the columns. Such a line could be stored as a row, so the reader asks
-// if the file gives two signs of it. A sign is a text above a column of numbers, dates or addresses, a cell that repeats the name of its
-// column, or the only id with a blank or a capital. A capitalised word above ids that are all numbers or addresses is enough alone.
+// Survey tools write one or two lines of labels below the names of the columns. Such a line could be stored as a row, so a load that can
+// be answered asks if the file gives two signs of it. A sign is a text above a column of numbers, dates or addresses, or an id that is
+// unlike the others. Beside such an id, a cell that repeats the name of its column is one too. A capitalised word above ids that are all
+// numbers or addresses is enough alone.
 
 const (
 	optionSubheader = "subheader"
@@ -38,12 +39,12 @@ func (c *csvReader) findSubheaders(rows []sample) {
 	for i, row := range rows[:candidates] {
 		labels := textsOfFields(row.fields)
 		// A line that is known needs no sign, of which a night may have too few rows to give any.
-		isKnown := i == 0 && c.dialect.subheader == linesAreSkipped || c.subheaderAnswer(labels, "") != ""
+		isKnown := i == 0 && c.dialect.subheader == linesAreSkipped || c.subheaderAnswer(labels, "") == linesAreSkipped
 		// Files that were joined have the line again.
 		below := slices.DeleteFunc(slices.Clone(rows[max(i+1, min(candidates, len(rows)-1)):]), func(r sample) bool {
 			return slices.ContainsFunc(rows[:candidates], func(top sample) bool { return r.line != top.line && sameTextsIn(r, top) })
 		})
-		if !isKnown && c.signsOfLabels(row, below) < enoughSigns {
+		if !isKnown && (!c.canAsk || c.signsOfLabels(row, below) < enoughSigns) {
 			break
 		}
 		c.subheaders = append(c.subheaders, labels)
@@ -53,6 +54,13 @@ func (c *csvReader) findSubheaders(rows []sample) {
 
 // subheaderAnswer is fileAnswers.settle for one line, so that a stored answer never leaves out the first row of a file without labels.
 func (c *csvReader) subheaderAnswer(labels []string, option string) string {
+	// That such lines are rows loses nothing, and so holds for any line below this header.
+	if option != linesAreSkipped && c.answers.settle(optionSubheader, c.headerText(), option) == linesAreRows {
+		return linesAreRows
+	}
+	if c.answers.stored.Answer(answerName(optionSubheader, c.headerText())) == linesAreRows {
+		c.answers.settle(optionSubheader, c.headerText(), option)
+	}
 	return c.answers.settle(optionSubheader, c.headerText()+"\n"+strings.Join(labels, "\n"), option)
 }
 
@@ -81,7 +89,8 @@ func textsOfFields(fields []field) []string {
 
 // signsOfLabels counts the different cells of a row that speak for a line of labels.
 func (c *csvReader) signsOfLabels(row sample, below []sample) int {
-	var signs []string
+	var signs, echoes []string
+	idStandsOut := false
 	for i, cell := range textsOfFields(row.fields) {
 		if cell == "" || typing.MeansNoValue(cell) || slices.Contains(signs, cell) {
 			continue
@@ -105,12 +114,21 @@ func (c *csvReader) signsOfLabels(row sample, below []sample) int {
 		if isID && len(values) > 1 && standsOut(isText) && isCapitalised(cell) && !hasDigit(cell) {
 			return enoughSigns
 		}
-		if standsOut(isText) || standsOut(repeatsName) || isID && (standsOut(hasBlank) || standsOut(isCapitalised)) {
+		switch {
+		case standsOut(isText), isID && (standsOut(hasBlank) || standsOut(isCapitalised) || standsOut(repeatsName)):
 			signs = append(signs, cell)
+			idStandsOut = idStandsOut || isID
+		case standsOut(repeatsName):
+			echoes = append(echoes, cell)
 		}
+	}
+	if idStandsOut { // otherwise "Basic plan" is just a plan
+		return len(signs) + len(echoes)
 	}
 	return len(signs)
 }
+
+func hasDigit(text string) bool { return strings.ContainsFunc(text, unicode.IsDigit) }
 
 func isCapitalised(text string) bool {
 	first, _ := utf8.DecodeRuneInString(text)

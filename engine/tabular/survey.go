@@ -30,7 +30,7 @@ type Use struct {
 	Declared bool        // no type is asked of the column, only its form
 	Computed bool        // an expression reads it, and needs its type even if it is Declared
 
-	GivesType     bool // it is copied to a name that gets its type from it
+	GivesType     bool // it is copied to a name that gets its type from it, and the caller can answer a question about that
 	Identifies    bool // its cells say which contact, event or row is meant
 	JoinsIntegers bool // they are the keys of a look-up, to which an INT may point
 

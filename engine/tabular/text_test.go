@@ -251,7 +251,13 @@ func TestConvertErrors(t *testing.T) {
 		if got := fmt.Sprint(columnCells(t, &out, b.Rows)); got != c.cells {
 			t.Errorf("%s as %s: %s, want %s", c.column, c.t, got, c.cells)
 		}
-		if got := fmt.Sprint(errs); got != c.errs && len(errs)+len(c.errs) != 2 {
+		for i := range errs {
+			if !strings.HasSuffix(errs[i].Reason, ": "+errs[i].Err.Error()) {
+				t.Errorf("%q does not tell of %v", errs[i].Reason, errs[i].Err)
+			}
+			errs[i].Err = nil
+		}
+		if got := strings.ReplaceAll(fmt.Sprint(errs), " <nil>}", "}"); got != c.errs && len(errs)+len(c.errs) != 2 {
 			t.Errorf("%s as %s: errors %s, want %s", c.column, c.t, got, c.errs)
 		}
 	}

@@ -32,7 +32,7 @@ func newWorkbook(r *bufio.Reader, opt Options, footprint *footprint) (source, er
 	s := &sheet{rows: rows, others: rows.Others(), footprint: footprint}
 	c := &csvReader{totals: opt.totalsRule(), dialect: dialect, form: dialect.form(), record: s.record, wanted: opt.wanted(), listed: opt.listed(), slowPathOnly: true}
 	c.answers.stored.Answers = opt.Remembered
-	c.readsAll = opt.Only == nil
+	c.readsAll, c.canAsk = opt.Only == nil, opt.CanAsk
 	s.to = c
 	err = s.begin(opt.needed())
 	if err == nil && dialect.Header == HeaderFirst {

@@ -87,9 +87,9 @@ const maxSharedIDs = 1 << 16
 
 // checkSharedIDs asks about the new rows whose ids are stored under other contacts.
 func (p *pass) checkSharedIDs(ctx context.Context) error {
-	// A key with the time, such as that of daily totals, is meant to be shared, and an undeclared event_id may name a concert.
+	// A key with the time, such as that of daily totals, is meant to be shared.
 	spec := p.question().Spec()
-	if !p.isIdentified() || spec.TimeInKey || p.checksIDs || p.stored.Empty() {
+	if !p.isIdentified() || spec.TimeInKey || p.stored.Empty() {
 		return nil
 	}
 	for c, column := range p.columns {
@@ -167,10 +167,11 @@ func (p *pass) questionAboutOwners(ids []uint64) *Question {
 	return q
 }
 
-// idsOfNewRows returns the ids of the first new rows that may be stored events. Unless rows are corrections, they have kept their times.
+// idsOfNewRows returns the ids of the first new rows that may be stored events. An event that has moved may have another time too.
+// An undeclared event_id may name a concert, so it counts only within the time of the stored events.
 func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, claimants []byte, places []rowPosition, _ error) {
 	mayBeStored := p.stored
-	if p.Options.correctsIdentified() {
+	if !p.checksIDs {
 		mayBeStored = match.Always
 	}
 	for block := 0; block < len(p.held.blocks) && len(ids) < maxSharedIDs; block++ {
@@ -206,7 +207,7 @@ func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, claimants []byte, p
 func (p *pass) findMovedEvents(spec *match.Spec, stored *Answer) (moved []movedRow, areShared bool, _ error) {
 	sampled := int64(len(stored.SampledIDs))
 	distinct := int64(len(slices.Compact(slices.Sorted(slices.Values(stored.SampledIDs)))))
-	hasTimes := len(stored.StoredTimes) == len(stored.StoredIDs)
+	hasTimes := !p.checksIDs && len(stored.StoredTimes) == len(stored.StoredIDs)
 	if hasTimes && !nearlyAll(distinct, sampled) {
 		return nil, true, nil
 	}

@@ -347,7 +347,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 	l.hasEvents = diff.HasEvents(sch, l.Stmt.Target.Name)
 	event, exists := sch.Event(l.Stmt.Target.Name)
 	l.addNamedFolders(sch)
-	opt.Needs = l.neededColumns(sch)
+	opt.Needs, opt.CanAsk = l.neededColumns(sch), true
 	opt.Options = ingest.ReadInto(opt.Options, sch, l.Stmt)
 	l.replace, err = diff.OptionsOf(l.Stmt, sch, opt.Dialect.Zone, l.optionsAtStart())
 	if err != nil {

@@ -63,7 +63,7 @@ func TestIDsOfOtherContactsAreAskedAbout(t *testing.T) {
 	s.file("o.csv", "contact,time,no\na,2026-01-05,1\na,2026-01-05,2\na,2026-01-05,3\n")
 	s.says("COPY e FROM '@/o.csv'")
 	s.file("o.csv", "contact,time,no\na,2026-01-05,1\nb,2026-01-05,2\nc,2026-01-07,3\nb,2026-01-05,4\n")
-	s.says("COPY e FROM '@/o.csv' WITH (dry_run)", "error:", "1 new row has an id that another contact has, first line 3")
+	s.says("COPY e FROM '@/o.csv' WITH (dry_run)", "error:", "2 new rows have ids that another contact has, first line 3")
 	s.says("COPY e FROM '@/o.csv' WITH (replace_by_id)", "error:", "2 new rows have ids that another contact has")
 	s.says("COPY e FROM '@/o.csv' WITH (replace_by_id, accept = 'shared_keys')", "3 new")
 	s.says("COPY e FROM '@/o.csv' WITH (replace_since = '2026-01-01')")

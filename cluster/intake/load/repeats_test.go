@@ -2,11 +2,10 @@ package load
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/xuri/excelize/v2"
 
 	"github.com/musterdb/muster/engine/tabular"
 )
@@ -37,27 +36,20 @@ func TestFirstLoadFindsARepeatedID(t *testing.T) {
 func TestWorkbookIsAskedAboutOnce(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	write := func(otherSheet []any, merges bool) {
-		book := excelize.NewFile()
-		book.SetSheetRow("Sheet1", "A1", &[]any{"id", "city"})
-		book.SetSheetRow("Sheet1", "A2", &[]any{"a", "Bonn"})
-		book.SetSheetRow("Sheet1", "A3", &[]any{"b"})
-		book.NewSheet("Other")
-		book.SetSheetRow("Other", "A1", &otherSheet)
-		if merges {
-			book.MergeCell("Sheet1", "B2", "B3")
-		}
-		if err := book.SaveAs(filepath.Join(s.dir, "b.xlsx")); err != nil {
+	write := func(name string) {
+		book, err := os.ReadFile(filepath.Join("testdata", name+".xlsx"))
+		if err != nil {
 			t.Fatal(err)
 		}
+		s.file("b.xlsx", string(book))
 	}
 	const load = "COPY contacts FROM '@/b.xlsx'"
-	write([]any{"Exported by the shop"}, false)
+	write("sheet_of_notes")
 	s.says(load, "2 rows in", `only the sheet "Sheet1" was read`)
-	write([]any{"City", "ID"}, false)
+	write("twin_sheets")
 	s.says(load, "error:", `"Other" has the same columns`)
 	s.says(load+" WITH (accept = 'other_sheets')", "2 rows in")
-	write([]any{"City", "ID"}, true)
+	write("twin_sheets_merged")
 	s.says(load, "error:", "merged cell")
 	s.says(load+" WITH (accept = 'hidden_cells')", "2 rows in")
 	s.says(load, "2 rows in")
