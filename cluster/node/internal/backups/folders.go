@@ -79,6 +79,8 @@ func (k *Keeper) updateFolders(added ...writtenFolder) error {
 		failure = errors.Join(failure, err)
 		if stays {
 			kept = append(kept, folder)
+		} else {
+			k.cfg.Logger.Info("the folder of a backup is gone or in use, and gets no more erasures", "folder", folder.Path)
 		}
 	}
 	if slices.Equal(kept, f.all) {
