@@ -70,7 +70,7 @@ func (l *lineBuffer) more() (long bool, err error) {
 		l.buf = grown
 	}
 	// A record is parsed from its beginning after each call. So a long one must grow by a share of its length, however little a read brings.
-	for enough := min(len(l.buf)+len(l.buf)/2, cap(l.buf)); ; {
+	for enough := min(len(l.buf)+len(l.buf)/2, cap(l.buf), MaxLineBytes+1); ; {
 		var n int
 		n, err = l.r.Read(l.buf[len(l.buf):cap(l.buf)])
 		l.buf = l.buf[:len(l.buf)+n]
