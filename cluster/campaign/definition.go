@@ -212,7 +212,9 @@ func (f *definer) value(option string, kinds ...schema.Kind) string {
 		return ""
 	}
 	text := print.Expr(x)
-	q, err := bind.Fields([]ast.Item{{X: x}}, f.Schema, f.WithoutParameters())
+	opt := f.WithoutParameters()
+	opt.Stores = true
+	q, err := bind.Fields([]ast.Item{{X: x}}, f.Schema, opt)
 	switch {
 	case err != nil:
 		f.o.note(err)

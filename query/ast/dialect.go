@@ -47,6 +47,22 @@ func IsBorrowedType(name string) bool {
 	return name == TypeInterval || name == TypeUUID || name == TypeJSON || name == TypeJSONB
 }
 
+// InstantMark is the width of the span of a type that was spelled TIMESTAMPTZ or TIMESTAMP WITH TIME ZONE.
+const InstantMark = len("TIMESTAMPTZ")
+
+// SpellsInstant says whether a cast was written with such a type.
+func (x *TryCast) SpellsInstant() bool {
+	return x.isWrittenTimestamp() && x.Type.At.End-x.Type.At.Start == InstantMark
+}
+
+// MayMeanReading says whether a CAST was written with the type TIMESTAMP, which in SQL has no zone.
+func (x *TryCast) MayMeanReading() bool {
+	return x.Strict && x.isWrittenTimestamp() && !x.SpellsInstant()
+}
+
+// isWrittenTimestamp is false for the cast of a formula or a JSON tree, whose type has the span of the whole.
+func (x *TryCast) isWrittenTimestamp() bool { return x.Type.Name == "TIMESTAMP" && x.Type.At != x.At }
+
 // CastsBeforeZone returns the casts to TIMESTAMP from which the x of timezone(zone, x) has its type. It is nil for any other expression.
 func CastsBeforeZone(x Expr) []*TryCast {
 	if call := CallOf(x, "timezone"); call != nil && len(call.Args) == 2 {

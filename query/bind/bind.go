@@ -63,7 +63,7 @@ type Options struct {
 	// IsSQL says that the statement is a caller's query, INSERT, UPDATE or DELETE. Muster's dialect then refuses what PostgreSQL and
 	// DuckDB would read otherwise. A stored text is never refused so.
 	IsSQL bool
-	// Stores says that the columns of the query are stored, or sent as fields. A timestamp without time zone is then an instant, and
+	// Stores says that the columns of the query are stored, or used as times. A timestamp without time zone is then an instant, and
 	// one DATE minus another a duration.
 	Stores bool
 	// Budget is optional. It is charged as the plan grows.
@@ -77,6 +77,7 @@ type Options struct {
 	midnights map[plan.Expr]bool         // see SharingTypes and trackDay
 
 	forOperators bool // see Options.ForOperators
+	sendsFields  bool // the columns are fields, which have a timestamp without time zone as a text, and days as a duration
 }
 
 // Budget bounds the memory and the time of binding.
@@ -155,9 +156,13 @@ type binder struct {
 	differs    func(diag.Warning)
 
 	onIntegerDivision func(*ast.Binary) error
-	lent              map[ast.Expr]bool // see lentFormula
-	comparesRows      bool              // the formula of a row is being bound, whose texts nobody sees
-	floored           ast.Expr          // the argument of the last floor; an integer division there needs no warning
+	lent              map[ast.Expr]bool       // see lentFormula
+	writtenClocks     map[plan.Expr]plan.Expr // see castToTimestamp
+	lastCast          castReading             // see castToTimestamp
+	sendsFields       bool                    // see Options
+
+	comparesRows bool     // the formula of a row is being bound, whose texts nobody sees
+	floored      ast.Expr // the argument of the last floor; an integer division there needs no warning
 
 	refs      references
 	rels      relatives
@@ -197,6 +202,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		clocks:         opt.clocks,
 		isSQL:          opt.IsSQL,
 		stores:         opt.Stores,
+		sendsFields:    opt.sendsFields,
 		forOperators:   opt.forOperators,
 		keys:           opt.keys,
 		days:           opt.days,

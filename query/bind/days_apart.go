@@ -149,7 +149,7 @@ func shownDays(b *binder, item plan.Item) plan.Item {
 	if !isOwnType(item.SQLType) {
 		return item
 	}
-	if (item.SQLType == daysApart || item.SQLType == partsOfDays) && !b.stores {
+	if (item.SQLType == daysApart || item.SQLType == partsOfDays) && !b.stores && !b.sendsFields {
 		item.X = b.numberOfDays(item.X, item.SQLType)
 	}
 	item.SQLType = plainType

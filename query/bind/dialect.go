@@ -177,6 +177,10 @@ func printed(b *binder, item plan.Item) plan.Item {
 		item.X = b.instantOfClock(item.X, b.zone)
 		item.SQLType = plainType
 	}
+	if b.sendsFields && item.SQLType == plan.SQLTimestamp {
+		item.X = fieldOfClock(item.X)
+		item.SQLType = plainType
+	}
 	if b.postgres() && item.X.Type().IsFraction() {
 		item.X = asFloat(item.X)
 		item.SQLType = plan.SQLNumeric

@@ -84,6 +84,7 @@ func (t *EventTrigger) Due(sch *schema.Schema, opt Options) (*plan.Query, error)
 }
 
 func bindDue(on *ast.TriggerEvent, sch *schema.Schema, opt Options) (*plan.Query, error) {
+	opt.Stores = true
 	q, err := bindQuery(selectOver(on, ast.Item{X: on.After, At: on.After.Span()}), sch, opt)
 	if err == nil {
 		switch x := &q.Items[0].X; (*x).Type().Kind {
@@ -161,7 +162,7 @@ func (t *EventTrigger) FieldsAndCondition(text string, sch *schema.Schema, opt O
 // bindEventFields binds a statement that has the fields and the WHERE of a trigger.
 func bindEventFields(on *ast.TriggerEvent, text string, sch *schema.Schema, opt Options) (*plan.Query, error) {
 	opt.PastRetention = true
-	opt.Stores = true
+	opt.sendsFields = true
 	s := selectOver(on, ast.Item{Star: true})
 	s.Where = on.Where
 	if text != "" {

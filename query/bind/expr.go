@@ -345,10 +345,34 @@ func (b *binder) tryCast(x *ast.TryCast) (plan.Expr, error) {
 	if x.Strict && b.postgres() {
 		x = withFittingOperand(x)
 	}
-	o, err := b.operand(x.X)
+	value := x.X
+	if inner := roundingCast(x); inner != nil && !b.postgres() {
+		value = inner.X
+	}
+	o, err := b.operand(value)
 	if err != nil {
 		return nil, err
 	}
+	if value != x.X && o.E.Type().Kind == schema.KindFloat {
+		o.E = b.asCastNumeric(o.E)
+	}
+	if x.MayMeanReading() && !b.postgres() {
+		return b.castToTimestamp(x, o)
+	}
+	return b.castOf(x, o)
+}
+
+// roundingCast returns the inner cast of CAST(CAST(x AS DECIMAL(0)) AS INT), which is one cast that rounds away from zero. It returns nil
+// for any other cast.
+func roundingCast(x *ast.TryCast) *ast.TryCast {
+	inner, ok := x.X.(*ast.TryCast)
+	if ok && x.Strict && inner.Strict && x.Type.Name == "INT" && inner.Type.Name == "DECIMAL" && slices.Equal(inner.Type.Args, []int{0}) {
+		return inner
+	}
+	return nil
+}
+
+func (b *binder) castOf(x *ast.TryCast, o operand) (plan.Expr, error) {
 	if slices.Contains([]string{"BOOL", "DATE", "TIMESTAMP", "SET"}, x.Type.Name) { // only a text can be cast to these
 		b.keys.toText(&o)
 	} else if x.Type.Name == "DECIMAL" && len(x.Type.Args) == 0 { // only a number has a scale to keep
@@ -376,6 +400,9 @@ func (b *binder) tryCast(x *ast.TryCast) (plan.Expr, error) {
 	from := o.E.Type().Kind
 	if !typing.Castable(from, t.Kind) {
 		return nil, diag.New(diag.Type, x.At, "TRY_CAST cannot make %s of %s", t, phrase.Type(o.E.Type()))
+	}
+	if t.Kind == schema.KindText && typing.IsText(o.E) { // so that it can still be a fixed pattern
+		return o.E, nil
 	}
 	if t.Kind == schema.KindText {
 		return b.asText(o.E), nil

@@ -40,7 +40,7 @@ func FieldNames(items []ast.Item) []string {
 // NewFields, because fields must keep working as time passes and segments are replaced.
 func Fields(items []ast.Item, sch *schema.Schema, opt Options) (*plan.Query, error) {
 	opt.PastRetention = true
-	opt.Stores = true
+	opt.sendsFields = true
 	return bindQuery(selectOf(items), sch, opt)
 }
 
@@ -58,7 +58,7 @@ func NewFields(items []ast.Item, sch *schema.Schema, opt Options) (*plan.Query, 
 			return nil, err
 		}
 	}
-	opt.Stores = true
+	opt.sendsFields = true
 	return bindQuery(selectOf(items), sch, opt)
 }
 

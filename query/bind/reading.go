@@ -120,6 +120,12 @@ func textOfClock(clock plan.Expr) plan.Expr {
 	return plan.NamedRtrim.Call(textType, plan.NamedRtrim.Call(textType, text, plan.TextConst("0")), plan.TextConst("."))
 }
 
+// fieldOfClock returns a clock as an answer in JSON has it: 2026-04-01T10:00:00, and its milliseconds if there are some.
+func fieldOfClock(clock plan.Expr) plan.Expr {
+	text := plan.NamedToChar.Call(textType, clock, plan.TextConst(`YYYY-MM-DD"T"HH24:MI:SS.MS`))
+	return callOf(plan.FnReplace, textType, text, plan.TextConst(".000"), plan.TextConst(""))
+}
+
 // clockOfText reads a constant text as a reading, which ignores the zone in it.
 func (b *binder) clockOfText(o operand) (plan.Expr, error) {
 	text := o.E.(*plan.Const).Value.S
@@ -137,13 +143,15 @@ func (b *binder) alignReadings(values []operand) {
 		return
 	}
 	hasInstant := slices.ContainsFunc(values, func(o operand) bool {
-		return o.E.Type().Kind == schema.KindTimestamp && !b.isReading(o.E) || b.sqlType(o.E) == truncatedDay || isFileText(b, o.E)
+		return o.E.Type().Kind == schema.KindTimestamp && !b.isReading(o.E) && b.writtenClocks[o.E] == nil || b.sqlType(o.E) == truncatedDay || isFileText(b, o.E)
 	})
 	for i, o := range values {
 		switch {
 		case hasInstant && b.isReading(o.E):
 			values[i].E = b.instantOfClock(b.held(o.E), b.zone)
 		case hasInstant:
+		case b.writtenClocks[o.E] != nil:
+			values[i].E = b.writtenClocks[o.E]
 		case b.isLocal(o.E):
 			values[i].E = b.asClock(b.wallClock(o.E))
 		case typing.IsText(o.E):
@@ -177,12 +185,41 @@ func (b *binder) castOfReading(x *ast.TryCast, clock plan.Expr) plan.Expr {
 	case "DATE":
 		return b.dayOfClock(clock)
 	case "TIMESTAMP":
-		return b.instantOfClock(clock, b.zone)
+		b.lastCast = castReading{clock, b.instantOfClock(clock, b.zone)}
+		return b.lastCast.instant
 	case "TEXT":
 		return textOfClock(clock)
 	}
 	return nil
 }
+
+// castToTimestamp binds CAST(x AS TIMESTAMP) in Muster's dialect. A reading stays one. Anything else becomes an instant. If that was
+// written as a clock, or is CAST(reading AS TIMESTAMPTZ), it means its clock beside a reading.
+func (b *binder) castToTimestamp(x *ast.TryCast, o operand) (plan.Expr, error) {
+	if b.isReading(o.E) {
+		return o.E, nil
+	}
+	e, err := b.castOf(x, o)
+	if err != nil {
+		return nil, err
+	}
+	var clock plan.Expr
+	if typing.IsText(o.E) && !calendar.NamesZone(o.E.(*plan.Const).Value.S) {
+		clock, err = b.clockOfText(o)
+	} else if inner, ok := x.X.(*ast.TryCast); ok && inner.SpellsInstant() && e == b.lastCast.instant {
+		clock = b.lastCast.clock
+	}
+	if clock != nil {
+		if b.writtenClocks == nil {
+			b.writtenClocks = map[plan.Expr]plan.Expr{}
+		}
+		b.writtenClocks[e] = clock
+	}
+	return e, err
+}
+
+// castReading is a reading that has been cast to an instant.
+type castReading struct{ clock, instant plan.Expr }
 
 // castToReading binds a cast to timestamp without time zone.
 func (b *binder) castToReading(x *ast.TryCast, o operand) (plan.Expr, error) {
@@ -216,6 +253,9 @@ func (b *binder) atTimeZone(x *ast.Call, args []operand) (plan.Expr, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	if _, isKnown := knownTime(args[1].E); b.writtenClocks[args[1].E] != nil && !isKnown {
+		return b.instantOfClock(b.writtenClocks[args[1].E], zone), nil
 	}
 	if b.isReading(args[1].E) || b.sqlType(args[1].E) == midnightDay {
 		return b.instantOfClock(b.wallClock(args[1].E), zone), nil

@@ -99,6 +99,9 @@ func (p *parser) castTo(x *ast.TryCast) (_ ast.Expr, err error) {
 		x.Type, err = p.typeName()
 		anyPrecision(&x.Type)
 		if (p.is("WITH") || p.is("WITHOUT")) && isWord(p.ahead(1), "TIME") && isWord(p.ahead(2), "ZONE") && first == "TIMESTAMP" {
+			if p.is("WITH") {
+				x.Type.At.End = x.Type.At.Start + ast.InstantMark
+			}
 			p.back(p.at + 3)
 		}
 		return x, err
@@ -141,6 +144,9 @@ func (p *parser) typedText() (ast.Expr, error) {
 		return p.interval()
 	case text.Type == tokText && (p.is("DATE") || p.is("TIMESTAMP") || p.is("TIMESTAMPTZ")):
 		t := ast.TypeName{Name: strings.TrimSuffix(strings.ToUpper(p.tok.Value), "TZ"), At: spanOf(p.tok)}
+		if isWord(p.ahead(1), "WITH") {
+			t.At.End = t.At.Start + ast.InstantMark
+		}
 		p.back(p.at + n)
 		x, err := p.factor()
 		return &ast.TryCast{Strict: true, X: x, Type: t, At: p.spanSince(t.At)}, err

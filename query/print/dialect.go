@@ -27,6 +27,9 @@ var postgresTypes = map[string]string{"INT": "BIGINT", "TIMESTAMP": "TIMESTAMPTZ
 
 func (p *printer) typeOfCast(x *ast.TryCast) {
 	t := x.Type
+	if x.SpellsInstant() {
+		t.Name = "TIMESTAMPTZ"
+	}
 	if p.postgres && x.Strict {
 		if name := postgresTypes[t.Name]; name != "" {
 			t.Name = name

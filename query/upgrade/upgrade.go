@@ -8,7 +8,7 @@
 //	CAST(x AS INT)                      CAST(CAST(x AS DECIMAL(0)) AS INT)
 //	trim(x)                             regexp_replace(x, bind.OuterWhiteSpace, '', 'g')
 //	substring(x, n, 2)                  substring(x, CASE WHEN -length(x) > n THEN -length(x) ELSE n END, 2)
-//	timezone(z, x) + 1h                 CAST(timezone(z, x) AS TIMESTAMP) + 1h
+//	timezone(z, x) + 1h                 CAST(timezone(z, x) AS TIMESTAMPTZ) + 1h
 //	timezone(z, CAST(x AS TIMESTAMP))   timezone(z, CAST(x AS TIMESTAMPTZ))
 //
 // Stored texts are canonical, so they have no ||, INTERVAL or SELECT, whose meanings have changed too.
@@ -28,6 +28,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/internal/unnest"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
@@ -48,7 +49,7 @@ func CampaignOption(name string) Form {
 	return Form{"CREATE CAMPAIGN c FOR TRUE WITH (" + name + " = ", "\n)"}
 }
 
-var changedWords = regexp.MustCompile(`\b(least|greatest|regexp_replace|concat|concat_ws|trim|substring|timezone)\(| PER | AMONG | AS (INT|TEXT|VARCHAR)\b`)
+var changedWords = regexp.MustCompile(`\b(least|greatest|regexp_replace|concat|concat_ws|trim|substring|timezone|make_interval)\(| PER | AMONG | AS (INT|INTERVAL|TEXT|VARCHAR)\b`)
 
 // MayChange is a cheap test that holds for all texts that Text rewrites, and for its results.
 func MayChange(text string) bool { return changedWords.MatchString(text) }
@@ -137,10 +138,11 @@ func HasNew(walk func(Rewriter)) (found bool) {
 // editor collects what one round inserts into a text.
 type editor struct {
 	text       string
-	isMapping  bool // whose casts and trim have not changed
+	isMapping  bool     // whose casts and trim have not changed
+	value      ast.Expr // the whole of an Expression
 	insertions []insertion
 	agreeing   map[ast.Expr]bool // the operands of nodes of which readingsAgree holds
-	guarded    map[ast.Expr]bool // the calls of least and greatest that need no further guard
+	guarded    map[ast.Expr]bool // the calls of least, greatest and concat that need no rewriting
 }
 
 type insertion struct {
@@ -171,8 +173,11 @@ func (e *editor) apply() string {
 func (e *editor) statement(stmt ast.Stmt) {
 	e.guarded = map[ast.Expr]bool{}
 	e.agreeing = map[ast.Expr]bool{}
-	for _, field := range fieldsOf(stmt) { // a field is sent as an instant anyway
-		e.agreeing[ast.Bare(field.X)] = true
+	for _, field := range fieldsOf(stmt) {
+		e.agreeing[ast.Bare(field.X)] = unnest.TruncatesToDays(field.X) // such a field is a DATE
+	}
+	if count, ok := stmt.(*ast.Count); ok {
+		e.value = ast.Bare(count.Where)
 	}
 	for _, root := range ast.Expressions(stmt) {
 		ast.Walk(root, e.expression)

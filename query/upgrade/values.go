@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/formula"
 	"github.com/musterdb/muster/query/lex"
 )
 
@@ -23,7 +24,10 @@ func (e *editor) conversion(x ast.Expr) bool {
 			e.wrap(cast.X, "CAST(", " AS DECIMAL(0))")
 		}
 	}
-	if call := ast.CallOf(x, "concat", "concat_ws"); call != nil {
+	if cast, ok := x.(*ast.TryCast); ok && cast.Type.Name == ast.TypeInterval {
+		e.guarded[ast.Bare(cast.X)] = true // in concat(n, ' days'), n is a factor and never becomes a text
+	}
+	if call := ast.CallOf(x, "concat", "concat_ws"); call != nil && !e.guarded[call] {
 		for _, arg := range call.Args {
 			if !hasUnchangedType(arg) {
 				e.wrap(arg, "TRY_CAST(", " AS TEXT)")
@@ -83,19 +87,42 @@ func isReading(x ast.Expr) bool {
 	switch x := ast.Bare(x).(type) {
 	case *ast.Call:
 		if x.Fn.Name == "timezone" && len(x.Args) == 2 {
-			return !isReading(x.Args[1]) && !isCastOfReading(x.Args[1])
+			return !isReading(x.Args[1])
 		}
 		return x.Fn.Name == "date_trunc" && len(x.Args) == 2 && convertsZone(x) && isReading(x.Args[1])
+	case *ast.TryCast:
+		return x.MayMeanReading() && isReading(x.X)
 	case *ast.Binary:
 		return (x.Op == ast.OpAdd || x.Op == ast.OpSub) && (bind.IsWrittenInterval(x.Y) && isReading(x.X) || bind.IsWrittenInterval(x.X) && isReading(x.Y))
 	}
 	return false
 }
 
-// isCastOfReading reports whether a value is CAST(reading AS TIMESTAMP), which changed nothing in data format 18.
-func isCastOfReading(x ast.Expr) bool {
-	cast, ok := ast.Bare(x).(*ast.TryCast)
-	return ok && cast.Strict && cast.Type.Name == "TIMESTAMP" && isReading(cast.X)
+// mayBeReading is isReading, and also holds for any time plus make_interval, which was a reading if the time was a DATE.
+func mayBeReading(x ast.Expr) bool {
+	sum, ok := ast.Bare(x).(*ast.Binary)
+	if !ok || sum.Op != ast.OpAdd && sum.Op != ast.OpSub {
+		return isReading(x)
+	}
+	return bind.IsWrittenInterval(sum.Y) && mayBeDay(sum.X) || bind.IsWrittenInterval(sum.X) && mayBeDay(sum.Y) || isReading(x)
+}
+
+// mayBeDay is false where the text shows that a value is a duration or the current instant.
+func mayBeDay(x ast.Expr) bool {
+	switch x := ast.Bare(x).(type) {
+	case *ast.Name:
+		return true
+	case *ast.Aggregate:
+		return x.Fn.Name != "recency" && x.Fn.Name != "gap"
+	case *ast.TryCast:
+		return x.Type.Name == "DATE"
+	case *ast.Binary:
+		return mayBeReading(x) || (x.Op == ast.OpAdd || x.Op == ast.OpSub) && !formula.IsDifference(x) && mayBeDay(x.X)
+	case *ast.Call:
+		return ast.CallOf(x, "today", "date", "make_date", "to_date", "parse_date", "date_trunc") != nil ||
+			ast.CallOf(x, "coalesce", "least", "greatest") != nil && len(x.Args) > 0 && mayBeDay(x.Args[0])
+	}
+	return false
 }
 
 func convertsZone(call *ast.Call) bool {
@@ -117,7 +144,7 @@ func readingsAgree(x ast.Expr) bool {
 	case *ast.TryCast:
 		return x.Type.Name == "DATE" || x.Type.Name == "TIMESTAMP"
 	case *ast.Binary:
-		return ast.OpEq <= x.Op && x.Op <= ast.OpGe || isReading(x)
+		return ast.OpEq <= x.Op && x.Op <= ast.OpGe || mayBeReading(x)
 	case *ast.Between, *ast.In, *ast.IsNull, *ast.IsDistinct, *ast.InWindow:
 		return true
 	}
@@ -126,8 +153,12 @@ func readingsAgree(x ast.Expr) bool {
 
 // zone notes the edits of a node that converts between zones, and which of its operands need none. It returns false if there are some.
 func (e *editor) zone(x ast.Expr) bool {
-	if _, isParen := x.(*ast.Paren); !isParen && isReading(x) && !e.agreeing[x] {
-		e.wrap(x, "CAST(", " AS TIMESTAMP)")
+	if _, isParen := x.(*ast.Paren); !isParen && mayBeReading(x) && !e.agreeing[x] {
+		if x == e.value { // it may be a named value, which AT TIME ZONE still took for a reading
+			e.wrap(x, "CAST(CAST(", " AS TIMESTAMPTZ) AS TIMESTAMP)")
+		} else {
+			e.wrap(x, "CAST(", " AS TIMESTAMPTZ)")
+		}
 		return false
 	}
 	before := len(e.insertions)
