@@ -18,6 +18,9 @@ import (
 
 // settleMeaning gives the execution of such a statement a tree with that meaning, or returns its refusal.
 func (x *execution) settleMeaning() error {
+	if err := x.refuseSendTimeOfTwoZones(); err != nil {
+		return err
+	}
 	t := x.tree
 	written := ast.MeantAsInQueries(t.stmt)
 	if x.req.Dialect != ast.PostgreSQL || len(written) == 0 {
