@@ -37,6 +37,8 @@ var accepted = []string{
 
 	// These served the guesses, warnings and options that data format 19 has removed.
 	"cluster/api: DialectAdvice: removed",
+	"cluster/api: Signature.TellZone: removed",
+	"cluster/api: ZoneSink.SetZone: changed from func(*query/calendar.Zone, func(column int) bool) to func(*query/calendar.Zone)",
 	"cluster/intake: Copy.Reworded: removed",
 	"cluster/intake: Request.FollowsIDs: removed",
 	"engine/tabular: (*Finding).Misfit: removed",
@@ -51,8 +53,15 @@ var accepted = []string{
 	"engine/tabular: Topic.Notices: removed",
 	"engine/tabular: Undeclared: removed",
 	"engine/tabular: Use.Faithful: removed",
+	"query/bind: IsOfDateDifference: removed",
+	"query/bind: MayBeConverted: removed",
+	"query/bind: Portable: removed",
+	"query/bind: PortableForm: removed",
+	"query/bind: query/plan.(*Query).OrderBySortKeys: changed from func() to func(bool)",
 	"query/calendar: AnyOrder: value changed from 7 to 15",
 	"query/lint: Found.Differences: removed",
+	"query/plan: (*Query).OrderBySortKeys: changed from func() to func(bool)",
+	"query/write: MappingPlan.NotesOnEmpty: removed",
 }
 
 func main() {
