@@ -188,7 +188,7 @@ func bySource(b *base) func(night) {
 		{"profiles", "contacts (id = id, email = email, plan = plan, updated_at = updated_at) WITH (time = updated_at)"},
 		{"orders", `line (contact = contact, time = time, event_id = event_id, "items.sku" = items.sku, "items.price" = items.price) WITH (each = 'items')`},
 		{"purchases", "purchase (contact = contact, time = time, event_id = event_id, amount = amount)"},
-		{"visits", "visit (contact BY email = email, time = time, pages = pages)"},
+		{"visits", "visit (contact BY email = email, time = time, event_id = event_id, pages = pages)"},
 		{"bad_contacts", "contacts (id = id, blocked = blocked, age = age)"},
 		{"bad_goodbye", "goodbye (contact = contact, time = time, age = age)"},
 	} {
