@@ -7,8 +7,8 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/marketing/campaign"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -17,7 +17,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// cluster/campaign runs the statements on campaigns. This file has their access rules, and what that package needs of a session.
+// cluster/marketing/campaign runs the statements on campaigns. This file has their access rules, and what that package needs of a session.
 
 // sendingRoles are those of a statement that lets mails go out: its triggers export contacts and record events.
 const sendingRoles = auth.Define | auth.Export | auth.Ingest

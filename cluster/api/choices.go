@@ -12,7 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/consent"
+	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/contactids"
-	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/contactids"
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/consent"
+	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"

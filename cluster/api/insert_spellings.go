@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/rowspool"
-	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"

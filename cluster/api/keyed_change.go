@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
-	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/consent"
-	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/marketing/consent"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/change"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/musterdb/muster/cluster/campaign/send"
+	"github.com/musterdb/muster/cluster/marketing/campaign/send"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"

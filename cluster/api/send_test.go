@@ -10,9 +10,9 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/campaign/send"
-	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/internal/writeback"
+	"github.com/musterdb/muster/cluster/marketing/campaign/send"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"

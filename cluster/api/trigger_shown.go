@@ -2,8 +2,8 @@ package api
 
 import (
 	"github.com/musterdb/muster/cluster/api/internal/describe"
-	"github.com/musterdb/muster/cluster/campaign"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/marketing/campaign"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/storage/schema"
 )

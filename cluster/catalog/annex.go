@@ -9,7 +9,7 @@ import (
 )
 
 // The system base of a base is a second base that no request can name. The exported names here call it the annex. It holds the record of
-// identities (cluster/identity) and the parked messages of sources. So these are replicated, backed up, expired and erased like any other
+// identities (cluster/marketing/identity) and the parked messages of sources. So these are replicated, backed up, expired and erased like any other
 // data, and no statement about the base sees them. It is created with the first source or merge, and dropped with the base. Its schema
 // only grows: the first source adds AnnexParked, and OpAddIdentities adds AnnexAlias and AnnexDetail.
 

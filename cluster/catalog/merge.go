@@ -21,7 +21,7 @@ const (
 // maxMerges is how many unfinished merges are remembered; the oldest goes first.
 const maxMerges = 10_000
 
-// Merge is the journal of an unfinished merge (cluster/identity/merge). It names contacts and events by hashes only.
+// Merge is the journal of an unfinished merge (cluster/marketing/merge). It names contacts and events by hashes only.
 type Merge struct {
 	ID     uint64        `json:"id"`    // random, since a restored catalog may count its indexes anew
 	Index  uint64        `json:"index"` // of the command that began it

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/cluster/intake/source/preset"
+	"github.com/musterdb/muster/cluster/marketing/preset"
 )
 
 func TestMailPresetTakesAListAndACondition(t *testing.T) {

@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/intake/source/kafka"
+	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/transport/certs"
 )

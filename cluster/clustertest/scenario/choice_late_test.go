@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/cluster/consent"
+	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/engine/scalar"
 )
 

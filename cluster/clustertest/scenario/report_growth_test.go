@@ -9,8 +9,8 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/campaign"
-	"github.com/musterdb/muster/cluster/campaign/report"
+	"github.com/musterdb/muster/cluster/marketing/campaign"
+	"github.com/musterdb/muster/cluster/marketing/campaign/report"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"

@@ -24,13 +24,13 @@ type plant struct {
 
 var plants = []plant{
 	{"refusal-before-a-delayed-mail", lawOfRefusals, "trigger/handover.go", "(s *sender) whyBarred(", "r.Barred"},
-	{"merge-of-a-refusing-guest", lawOfRefusals, "identity/merge/choices.go", "(m *merger) carryChoices(", "nil"},
-	{"refuser-moves-in-and-out", lawOfDelivery, "consent/edit.go", "(e *edit) depart(", ""},
-	{"housemate-of-a-refuser-moves-out", lawOfDelivery, "consent/report.go", "(r *Report) isForHolders(", "true"},
-	{"cancel-of-a-waiting-campaign", lawOfHolds, "campaign/runner_define.go", "(r Runner) stop(", `r.confirm(nil, "stopped")`},
-	{"old-export-after-an-erasure", lawOfIdentity, "identity/deletion.go", "(r Registry) leaveTombstones(", "nil"},
-	{"outdated-order-comes-again", lawOfOrders, "intake/source/preset/shopify.go", "shopifyVersion(", `milliseconds(r.at("created_at").instant()), 0`},
-	{"purchase-after-several-mails", lawOfReports, "campaign/report/credit.go", "(r *reporter) wins(", `""`},
+	{"merge-of-a-refusing-guest", lawOfRefusals, "marketing/merge/choices.go", "(m *merger) carryChoices(", "nil"},
+	{"refuser-moves-in-and-out", lawOfDelivery, "marketing/consent/edit.go", "(e *edit) depart(", ""},
+	{"housemate-of-a-refuser-moves-out", lawOfDelivery, "marketing/consent/report.go", "(r *Report) isForHolders(", "true"},
+	{"cancel-of-a-waiting-campaign", lawOfHolds, "marketing/campaign/runner_define.go", "(r Runner) stop(", `r.confirm(nil, "stopped")`},
+	{"old-export-after-an-erasure", lawOfIdentity, "marketing/identity/deletion.go", "(r Registry) leaveTombstones(", "nil"},
+	{"outdated-order-comes-again", lawOfOrders, "marketing/preset/shopify.go", "shopifyVersion(", `milliseconds(r.at("created_at").instant()), 0`},
+	{"purchase-after-several-mails", lawOfReports, "marketing/campaign/report/credit.go", "(r *reporter) wins(", `""`},
 	{"pause-before-a-rollback", lawOfRestores, "node/internal/backups/protections_replay.go", "(pr *protector) keepStops(", "nil"},
 }
 

@@ -3,7 +3,7 @@ package diff
 import (
 	"context"
 
-	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/storage/change"
 )

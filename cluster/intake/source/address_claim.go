@@ -4,8 +4,8 @@ import (
 	"context"
 	"maps"
 
-	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/finder"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 )
 
 // claimLeads finds the new addresses of a batch of which another writer is making a contact just now, and makes that their holder.

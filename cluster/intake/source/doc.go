@@ -34,7 +34,7 @@
 //     the reason is parked.
 //   - A message that is older than the deletion of a contact does not bring it back: not as a row, not as an alias, and not as a parked
 //     message. The shards enforce this for rows. For the system base this package checks the tombstones itself (see
-//     cluster/identity). A message without a time looks new, and is stopped only by its id or by a suppression.
+//     cluster/marketing/identity). A message without a time looks new, and is stopped only by its id or by a suppression.
 //   - A row whose contact is merged or erased after step 1 goes to the target, or is dropped ([Writer.Resolving]).
 //   - A write key may be public, so tracking merges only visitors and leads, and never two users.
 package source

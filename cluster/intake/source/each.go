@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/identity"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/engine/tabular"
 )
 

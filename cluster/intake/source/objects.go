@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/internal/systembase"
+	"github.com/musterdb/muster/cluster/marketing/systembase"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"

@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/consent"
 	"github.com/musterdb/muster/cluster/intake/finder"
+	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"

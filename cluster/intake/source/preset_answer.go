@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/intake/source/preset"
+	"github.com/musterdb/muster/cluster/marketing/preset"
 	"github.com/musterdb/muster/storage/change"
 )
 

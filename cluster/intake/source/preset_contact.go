@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/intake/source/entity"
-	"github.com/musterdb/muster/cluster/intake/source/preset"
+	"github.com/musterdb/muster/cluster/marketing/identity"
+	"github.com/musterdb/muster/cluster/marketing/preset"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/storage/schema"
 )

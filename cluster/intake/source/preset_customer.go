@@ -6,8 +6,8 @@ import (
 	"fmt"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/identity"
-	"github.com/musterdb/muster/cluster/intake/source/preset"
+	"github.com/musterdb/muster/cluster/marketing/identity"
+	"github.com/musterdb/muster/cluster/marketing/preset"
 	"github.com/musterdb/muster/query/ast"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/finder"
-	"github.com/musterdb/muster/cluster/intake/source/preset"
-	"github.com/musterdb/muster/cluster/internal/systembase"
+	"github.com/musterdb/muster/cluster/marketing/identity"
+	"github.com/musterdb/muster/cluster/marketing/preset"
+	"github.com/musterdb/muster/cluster/marketing/systembase"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/clustertest"
-	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/intake/source"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/testseed"

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/intake/source/preset"
 	"github.com/musterdb/muster/cluster/intake/source/signature"
+	"github.com/musterdb/muster/cluster/marketing/preset"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"

@@ -416,10 +416,10 @@ func TestQuestionsAreBoundBySessions(t *testing.T) {
 		if f.test || !under(f.dir, "cluster") || floorOf(f.dir) >= floorOf("cluster/node") || f.path == "cluster/api/authorise.go" {
 			continue
 		}
-		if f.path == "cluster/consent/select.go" { // a refusal counts whoever asks, and api decides who is told a count
+		if f.path == "cluster/marketing/consent/select.go" { // a refusal counts whoever asks, and api decides who is told a count
 			continue
 		}
-		if f.dir == "cluster/internal/systembase" { // it refuses every base that a caller can name
+		if f.dir == "cluster/marketing/systembase" { // it refuses every base that a caller can name
 			continue
 		}
 		ast.Inspect(f.syntax, func(n ast.Node) bool {

@@ -36,16 +36,16 @@ var layers = []layer{
 		{"cluster/api/internal/objects", "cluster/api/internal/rowspool"},
 	}},
 	{"Campaigns and ways in", "plans and reports; batches, loads, sources", []floor{
-		{"cluster/campaign/report"},
-		{"cluster/campaign"},
+		{"cluster/marketing/campaign/report"},
+		{"cluster/marketing/campaign"},
 		{"cluster/intake/source"},
 		{"cluster/intake"},
 	}},
 	{"Identity and consent", "whose row it is, and who has opted out", []floor{
-		{"cluster/identity/merge", "cluster/intake/finder"},
-		{"cluster/consent"},
-		{"cluster/identity", "cluster/intake/source/preset"},
-		{"cluster/internal/systembase", "cluster/clustertest/fixture"},
+		{"cluster/marketing/merge", "cluster/intake/finder"},
+		{"cluster/marketing/consent"},
+		{"cluster/marketing/identity", "cluster/marketing/preset"},
+		{"cluster/marketing/systembase", "cluster/clustertest/fixture"},
 	}},
 	{"Node", "routes reads and writes to the groups", []floor{
 		{"cluster/node"},

@@ -12,8 +12,8 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
-	"github.com/musterdb/muster/cluster/campaign"
-	"github.com/musterdb/muster/cluster/campaign/report"
+	"github.com/musterdb/muster/cluster/marketing/campaign"
+	"github.com/musterdb/muster/cluster/marketing/campaign/report"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"

@@ -1,7 +1,7 @@
 package dump
 
 import (
-	"github.com/musterdb/muster/cluster/campaign"
+	"github.com/musterdb/muster/cluster/marketing/campaign"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/storage/schema"
 )

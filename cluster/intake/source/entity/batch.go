@@ -10,8 +10,8 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/identity"
-	"github.com/musterdb/muster/cluster/intake/source/preset"
+	"github.com/musterdb/muster/cluster/marketing/identity"
+	"github.com/musterdb/muster/cluster/marketing/preset"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/storage/schema"

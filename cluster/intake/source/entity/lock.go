@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/musterdb/muster/cluster/identity"
 	"github.com/musterdb/muster/cluster/internal/wait"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/query/diag"
 )
 

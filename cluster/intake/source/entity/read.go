@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/musterdb/muster/cluster/internal/systembase"
+	"github.com/musterdb/muster/cluster/marketing/systembase"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/schema"
 )

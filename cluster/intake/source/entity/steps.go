@@ -3,8 +3,8 @@ package entity
 import (
 	"slices"
 
-	"github.com/musterdb/muster/cluster/identity"
-	"github.com/musterdb/muster/cluster/intake/source/preset"
+	"github.com/musterdb/muster/cluster/marketing/identity"
+	"github.com/musterdb/muster/cluster/marketing/preset"
 )
 
 // Several updates of an object may have the same version. Each says what it has changed, so together they form a path, whose end is the
