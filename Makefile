@@ -274,7 +274,7 @@ walk-living:      ## STEPS random writes and moves of the clock under live segme
 	cd cluster/live && MUSTER_STEPS=$(STEPS) $(GO) test -count=1 -timeout 0 -v -run 'TestWalk$$'
 
 model-guards:     ## the guards of triggers against their model, on ROUNDS random histories in virtual time
-	MUSTER_GUARD_HISTORIES=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run TestGuardsAgainstModel ./cluster/trigger
+	MUSTER_GUARD_HISTORIES=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run TestGuardsAgainstModel ./cluster/live/trigger
 
 differential-cluster: ## all scripts and FOR (default 5m) of random bases through four nodes whose groups move, against one node
 	MUSTER_CLUSTER_TIME=$(or $(FOR),5m) $(GO) test -count=1 -timeout 0 -v -run 'TestDifferential$$' ./cluster/clustertest/readtest

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/trigger/requestform"
+	"github.com/musterdb/muster/cluster/live/trigger/requestform"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"

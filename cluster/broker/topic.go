@@ -1,6 +1,6 @@
 // Package broker owns Kafka's protocol: the address of a topic, TLS and SASL, reading records within limits, and producing them. Every
 // connection passes the guard of addresses, also to the brokers that other brokers name. It keeps no position and does not retry
-// (cluster/intake/source/kafka, cluster/trigger).
+// (cluster/intake/source/kafka, cluster/live/trigger).
 package broker
 
 import (

@@ -5,8 +5,8 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node/internal/delivery"
-	"github.com/musterdb/muster/cluster/trigger"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/storage/schema"
 )

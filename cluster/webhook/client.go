@@ -1,5 +1,5 @@
 // Package webhook owns one outgoing request: its signature by the Standard Webhooks specification, and the guard that keeps it
-// away from the server's own network. It does not know what is sent and does not retry (cluster/trigger).
+// away from the server's own network. It does not know what is sent and does not retry (cluster/live/trigger).
 package webhook
 
 import (

@@ -23,7 +23,7 @@ type plant struct {
 }
 
 var plants = []plant{
-	{"refusal-before-a-delayed-mail", lawOfRefusals, "trigger/handover.go", "(s *sender) whyBarred(", "r.Barred"},
+	{"refusal-before-a-delayed-mail", lawOfRefusals, "live/trigger/handover.go", "(s *sender) whyBarred(", "r.Barred"},
 	{"merge-of-a-refusing-guest", lawOfRefusals, "marketing/merge/choices.go", "(m *merger) carryChoices(", "nil"},
 	{"refuser-moves-in-and-out", lawOfDelivery, "marketing/consent/edit.go", "(e *edit) depart(", ""},
 	{"housemate-of-a-refuser-moves-out", lawOfDelivery, "marketing/consent/report.go", "(r *Report) isForHolders(", "true"},

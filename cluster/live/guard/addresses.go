@@ -12,7 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/section"
 )
 
-// Contacts who share an address lie in different shards, so only a campaign's sender can judge them (cluster/trigger). The ledger
+// Contacts who share an address lie in different shards, so only a campaign's sender can judge them (cluster/live/trigger). The ledger
 // stores its claims in the command that offers their mails, and counts the mails of the others towards the cap.
 
 // Claim says that a mail has an address for itself. It is a hash of the address, keyed by the random id of its set, and then the

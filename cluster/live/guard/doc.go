@@ -1,5 +1,5 @@
 // Package guard decides which transitions a trigger sends, and when: it implements the options after, hours, expires, once, every,
-// cap and causes, and counts for rate. It neither reads feeds nor posts requests; the sender in cluster/trigger does both.
+// cap and causes, and counts for rate. It neither reads feeds nor posts requests; the sender in cluster/live/trigger does both.
 //
 // A transition is one contact entering or leaving a live segment. A mail is a transition that the receiver has accepted, or may have.
 //

@@ -16,7 +16,7 @@ import (
 	"github.com/musterdb/muster/storage/section"
 )
 
-// The guards as a whole are compared with a model in cluster/trigger. These tests are about what that cannot reach.
+// The guards as a whole are compared with a model in cluster/live/trigger. These tests are about what that cannot reach.
 
 // numbered is a shard whose contacts are called as their rows.
 type numbered struct{}

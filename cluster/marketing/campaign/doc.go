@@ -1,5 +1,5 @@
 // Package campaign turns a stored campaign into a send and into triggers, and takes it from SEND to its end. It delivers nothing itself
-// (cluster/trigger), and leaves access to the [Caller]. A [Runner] runs the statements that define, send and stop a campaign.
+// (cluster/live/trigger), and leaves access to the [Caller]. A [Runner] runs the statements that define, send and stop a campaign.
 //
 //  1. SEND commits the state planning together with the campaign's triggers, which send nothing yet (triggers.go).
 //  2. The [Keeper], on the catalog's leader, finds the contacts who share an address (census.go). It gives each recipient an event

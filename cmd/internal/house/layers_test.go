@@ -57,8 +57,8 @@ var layers = []layer{
 	{"Live segments and mail", "transitions, triggers, Kafka, webhooks", []floor{
 		{"cluster/live/watch"},
 		{"cluster/live", "cluster/live/contactsets", "cluster/live/fields"},
-		{"cluster/trigger"},
-		{"cluster/live/history", "cluster/live/guard", "cluster/trigger/requestform"},
+		{"cluster/live/trigger"},
+		{"cluster/live/history", "cluster/live/guard", "cluster/live/trigger/requestform"},
 		{"cluster/live/feed", "cluster/live/eventref"},
 		{"cluster/broker"},
 		{"cluster/webhook"},

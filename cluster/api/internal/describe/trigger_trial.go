@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/trigger"
+	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"

@@ -13,9 +13,9 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
-	"github.com/musterdb/muster/cluster/trigger"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"

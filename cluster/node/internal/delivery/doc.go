@@ -1,4 +1,4 @@
-// Package delivery runs the triggers of a node. The senders themselves are in cluster/trigger. This package decides when they
+// Package delivery runs the triggers of a node. The senders themselves are in cluster/live/trigger. This package decides when they
 // run, and connects them to the catalog, the feeds and the guard ledgers of the shards, wherever those are led.
 //
 // A [Manager] goes through these steps:

@@ -8,7 +8,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/fields"
-	"github.com/musterdb/muster/cluster/trigger"
+	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"

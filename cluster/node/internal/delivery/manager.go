@@ -7,8 +7,8 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/wait"
+	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
-	"github.com/musterdb/muster/cluster/trigger"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -6,14 +6,14 @@ import (
 
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/live/watch"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
-	"github.com/musterdb/muster/cluster/trigger"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// What senders need of the node to stay within its memory (cluster/trigger/gate_memory.go). When memory is short they leave new
+// What senders need of the node to stay within its memory (cluster/live/trigger/gate_memory.go). When memory is short they leave new
 // transitions in the feeds, and look ahead there before they send an older one.
 
 // Memory returns the smallest limit of any node, 0 if none has one, and whether any is low. Each may hold replicas of the ledgers.

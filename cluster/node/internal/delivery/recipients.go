@@ -11,7 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/live/guard"
-	"github.com/musterdb/muster/cluster/trigger"
+	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/lex"

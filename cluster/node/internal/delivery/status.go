@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
-	"github.com/musterdb/muster/cluster/trigger"
 	"github.com/musterdb/muster/storage/schema"
 )
 

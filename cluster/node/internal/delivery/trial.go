@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/trigger"
+	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/storage/schema"
 )

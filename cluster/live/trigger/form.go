@@ -14,11 +14,11 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
-	"github.com/musterdb/muster/cluster/trigger/requestform"
+	"github.com/musterdb/muster/cluster/live/trigger/requestform"
 	"github.com/musterdb/muster/query/bind"
 )
 
-// This file has what a sender does differently for a trigger whose requests have a form of their own (cluster/trigger/requestform).
+// This file has what a sender does differently for a trigger whose requests have a form of their own (cluster/live/trigger/requestform).
 
 // parseForm sets the sender's form, if its trigger has one.
 func (s *sender) parseForm() (err error) {

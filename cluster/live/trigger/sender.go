@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/trigger/requestform"
+	"github.com/musterdb/muster/cluster/live/trigger/requestform"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
