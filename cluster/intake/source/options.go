@@ -10,10 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/source/signature"
 	"github.com/musterdb/muster/cluster/marketing/preset"
+	"github.com/musterdb/muster/cluster/transport/broker"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"

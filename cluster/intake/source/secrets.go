@@ -3,8 +3,8 @@ package source
 import (
 	"slices"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/transport/broker"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 )

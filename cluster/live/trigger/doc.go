@@ -1,6 +1,6 @@
 // Package trigger delivers the transitions of live segments to webhooks and Kafka topics. It runs on the node that leads the catalog.
 // It does not derive transitions (cluster/live), store its progress (cluster/catalog) or open connections (cluster/webhook,
-// cluster/broker).
+// cluster/transport/broker).
 //
 // The [Dispatcher] runs one sender for each trigger, and replaces it whenever the trigger gets a new revision. A sender repeats:
 //

@@ -10,10 +10,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/transport/broker"
 )
 
 const (

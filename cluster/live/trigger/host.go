@@ -4,10 +4,10 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/cluster/transport/broker"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/schema"

@@ -9,9 +9,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/trigger/requestform"
+	"github.com/musterdb/muster/cluster/transport/broker"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/calendar"

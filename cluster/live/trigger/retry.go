@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/wait"
+	"github.com/musterdb/muster/cluster/transport/broker"
 	"github.com/musterdb/muster/cluster/webhook"
 )
 

@@ -6,9 +6,9 @@ import (
 	"crypto/rand"
 	"errors"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/eventref"
+	"github.com/musterdb/muster/cluster/transport/broker"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/phrase"

@@ -35,7 +35,7 @@ var onlyImporters = map[string]struct {
 	"filippo.io/age":                        {[]string{"cluster/backup"}, "what a store shows and what it hides is decided in one place"},
 	"github.com/johannesboyne/gofakes3":     {[]string{"cluster/backup", "cluster/intake/load", "cmd/muster"}, "it is the bucket of the tests of backups and loads"},
 	"github.com/twmb/avro":                  {[]string{"cluster/intake/source/avro"}, "cluster/intake/source/avro bounds what a value may allocate"},
-	"github.com/twmb/franz-go":              {[]string{"cluster/broker", "cluster/intake/source/kafka", "cluster/flightd", "cluster/clustertest/chaos", "bench/previous"}, "every connection to a broker passes the guard in cluster/broker; the others have it in tests"},
+	"github.com/twmb/franz-go":              {[]string{"cluster/transport/broker", "cluster/intake/source/kafka", "cluster/flightd", "cluster/clustertest/chaos", "bench/previous"}, "every connection to a broker passes the guard in cluster/transport/broker; the others have it in tests"},
 	"github.com/anishathalye/porcupine":     {[]string{"cluster/clustertest/chaos"}, "histories are checked in one place"},
 	"github.com/rivo/uniseg":                {[]string{"cmd/internal/render"}, "how wide a text is has one answer"},
 	"github.com/pierrec/lz4":                {[]string{"engine/tabular"}, "only the pages of Parquet are unpacked with it"},

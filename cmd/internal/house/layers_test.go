@@ -60,7 +60,7 @@ var layers = []layer{
 		{"cluster/live/trigger"},
 		{"cluster/live/history", "cluster/live/guard", "cluster/live/trigger/requestform"},
 		{"cluster/live/feed", "cluster/live/eventref"},
-		{"cluster/broker"},
+		{"cluster/transport/broker"},
 		{"cluster/webhook"},
 	}},
 	{"Catalog and replication", "definitions, backups, Raft, the network", []floor{

@@ -8,7 +8,7 @@ import (
 
 // dialers are the packages that connect to a host which a statement or a configuration names, or that start a node which does.
 var dialers = []string{
-	"cluster/webhook", "cluster/broker", "cluster/backup", "cluster/transport/peer", "cluster/client",
+	"cluster/webhook", "cluster/transport/broker", "cluster/backup", "cluster/transport/peer", "cluster/client",
 	"cluster/node", "cluster/server", "cluster/clustertest",
 }
 

@@ -1,4 +1,4 @@
-// Package avro converts values in Avro's binary encoding to JSON. It fetches no schemas (cluster/broker).
+// Package avro converts values in Avro's binary encoding to JSON. It fetches no schemas (cluster/transport/broker).
 //
 // [Parse] has a library parse the writer's schema, resolves its references, and computes how much memory one byte of a value can expand to.
 // [Schema.ToJSON] checks the value's length against that, has the library decode it, and writes JSON in which logical types have the texts

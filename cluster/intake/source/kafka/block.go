@@ -5,8 +5,8 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/intake/source"
+	"github.com/musterdb/muster/cluster/transport/broker"
 	"github.com/musterdb/muster/engine/tabular"
 )
 

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/source"
+	"github.com/musterdb/muster/cluster/transport/broker"
 )
 
 // A compacted topic drops a tombstone some time after it was written, and its first offset need not move. So offsets cannot show that a

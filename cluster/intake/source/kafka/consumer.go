@@ -12,11 +12,11 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica/command"
+	"github.com/musterdb/muster/cluster/transport/broker"
 	"github.com/musterdb/muster/storage/schema"
 )
 

@@ -12,10 +12,10 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/cluster/intake/source/debezium"
+	"github.com/musterdb/muster/cluster/transport/broker"
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/schema"

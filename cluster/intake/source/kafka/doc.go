@@ -1,5 +1,5 @@
 // Package kafka runs the sources that consume a Kafka topic, and stores each record exactly once. It does not speak Kafka's protocol
-// (cluster/broker) or map records to rows (cluster/intake/source). It uses no consumer group: the offsets are kept in Muster's catalog.
+// (cluster/transport/broker) or map records to rows (cluster/intake/source). It uses no consumer group: the offsets are kept in Muster's catalog.
 //
 // The node that leads the catalog runs one consumer for each source. The consumer cuts the records into blocks. The rows of a block go to
 // several Raft groups, which cannot commit together with the offsets. So each block takes these steps:

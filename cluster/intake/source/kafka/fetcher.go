@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/cluster/internal/wait"
+	"github.com/musterdb/muster/cluster/transport/broker"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/intake/source/avro"
+	"github.com/musterdb/muster/cluster/transport/broker"
 )
 
 // frameBytes is the length of the frame, the header that a schema registry's serializers put before a key or a value: a zero byte and the

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/broker"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/source"
+	"github.com/musterdb/muster/cluster/transport/broker"
 )
 
 // Recovery runs whenever a consumer starts. It reconciles the position in the catalog with the topic as it is now, and replays a block that

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/musterdb/muster/cluster/broker"
+	"github.com/musterdb/muster/cluster/transport/broker"
 )
 
 func (f *fixture) wantAll(got string, parts ...string) {
