@@ -352,7 +352,7 @@ differential:     ## 20,000 random STATEMENTS in every way that they can run, an
 	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql
 	test -x "$$HOME/.cache/muster-tests/bin/pip" || python3 -m venv "$$HOME/.cache/muster-tests"
 	"$$HOME/.cache/muster-tests/bin/pip" install --quiet --disable-pip-version-check duckdb==2.0.1
-	MUSTER_PYTHON="$$HOME/.cache/muster-tests/bin/python" $(GO) test -count=1 -timeout 1h -v ./cluster/pgd -run 'PostgreSQL$$|EveryWay' -postgresql "$$(pg_config --bindir)" -statements $(or $(STATEMENTS),20000) -writes $(or $(WRITES),5000) $(if $(REWRITE),-rewrite)
+	MUSTER_PYTHON="$$HOME/.cache/muster-tests/bin/python" $(GO) test -count=1 -timeout 1h -v ./cluster/server/pgd -run 'PostgreSQL$$|EveryWay' -postgresql "$$(pg_config --bindir)" -statements $(or $(STATEMENTS),20000) -writes $(or $(WRITES),5000) $(if $(REWRITE),-rewrite)
 
 limits: build     ## input just below and ten times past each reader's limit, under --memory 512; needs Python 3.11, psql and GNU time
 	python3 -B bench/clients/limits.py

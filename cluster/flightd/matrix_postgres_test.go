@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/musterdb/muster/cluster/listener"
-	"github.com/musterdb/muster/cluster/pgd"
+	"github.com/musterdb/muster/cluster/server/pgd"
 )
 
 func (m *matrix) servePostgres(logger *slog.Logger) *pgd.Server {

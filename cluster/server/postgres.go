@@ -4,10 +4,10 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/listener"
-	"github.com/musterdb/muster/cluster/pgd"
+	"github.com/musterdb/muster/cluster/server/pgd"
 )
 
-// postgresFrontend serves cluster/pgd.
+// postgresFrontend serves cluster/server/pgd.
 type postgresFrontend struct {
 	*pgd.Server
 	port    *listener.Listener

@@ -14,7 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/flightd"
 	"github.com/musterdb/muster/cluster/httpd"
-	"github.com/musterdb/muster/cluster/pgd"
+	"github.com/musterdb/muster/cluster/server/pgd"
 	"github.com/musterdb/muster/storage/testseed"
 )
 

@@ -41,7 +41,7 @@ var onlyImporters = map[string]struct {
 	"github.com/pierrec/lz4":                {[]string{"engine/tabular"}, "only the pages of Parquet are unpacked with it"},
 	"github.com/xuri/excelize":              {[]string{"engine/tabular/workbook"}, "what a cell of a workbook shows has one answer"},
 	"google.golang.org/grpc":                {[]string{"cluster/flightd", "bench/frontends", "cmd/muster", "cluster/clustertest/waystest"}, "Flight SQL is the one use of gRPC; the benchmark and the tests of serve are its clients"},
-	"github.com/jackc/pgx":                  {[]string{"cluster/pgd", "cluster/intake/load/internal/pgsource", "cluster/flightd", "bench/frontends", "bench/previous", "cluster/server", "cluster/clustertest/scenario", "cluster/clustertest/waystest"}, "it has the messages of PostgreSQL's protocol; COPY, the scripts, the matrix of roles, the benchmark and the tests of ports are its clients"},
+	"github.com/jackc/pgx":                  {[]string{"cluster/server/pgd", "cluster/intake/load/internal/pgsource", "cluster/flightd", "bench/frontends", "bench/previous", "cluster/server", "cluster/clustertest/scenario", "cluster/clustertest/waystest"}, "it has the messages of PostgreSQL's protocol; COPY, the scripts, the matrix of roles, the benchmark and the tests of ports are its clients"},
 	"google.golang.org/protobuf":            {[]string{"cluster/flightd"}, "the messages of Flight SQL"},
 	"github.com/mmcloughlin/avo":            {[]string{"storage/kernel/asm"}, "it writes assembly; nothing that runs needs it"},
 	"github.com/prometheus":                 {[]string{"cluster/httpd", "cluster/api"}, "metrics leave by the HTTP frontend"},

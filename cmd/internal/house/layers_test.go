@@ -24,7 +24,7 @@ var layers = []layer{
 	}},
 	{"Frontends", "start-up, protocols, and the client of COPY", []floor{
 		{"cluster/server"},
-		{"cluster/httpd", "cluster/flightd", "cluster/pgd"},
+		{"cluster/httpd", "cluster/flightd", "cluster/server/pgd"},
 		{"cluster/httpd/console", "cluster/intake/load"},
 	}},
 	{"Statements", "sessions, access, running a statement", []floor{

@@ -1,0 +1,212 @@
+package pgd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"os"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"github.com/musterdb/muster/storage/testseed"
+)
+
+// Where PostgreSQL and DuckDB, the peers, agree on a result, Muster's dialect agrees too or refuses. The names of columns are not
+// compared, and of their types only whether they are numbers, texts, truths, durations, instants or times without a zone.
+
+// peersFile is like recordedFile, with the answers on which both peers agree.
+const peersFile = "testdata/peers.txt"
+
+// peers are PostgreSQL and DuckDB with the same rows.
+type peers struct {
+	postgres *pgx.Conn
+	duck     *duckDB
+}
+
+func loadedPeers(t *testing.T, address, zone string, seed uint64) peers {
+	return peers{loadedPostgres(t, address, zone, seed), loadedDuckDB(t, zone, seed)}
+}
+
+// The outcomes of asking the peers and Muster.
+const (
+	agreed      = "agreed"
+	weRefuse    = "refused"
+	peersDiffer = "peers differ"
+	aPeerFails  = "a peer fails"
+)
+
+// ask returns the answer of the peers, and agreed if they have one.
+func (p peers) ask(text string) (want, verdict string) {
+	want, err := valuesOf(p.postgres, text)
+	if err != nil {
+		return failed, aPeerFails
+	}
+	other, err := p.duck.values(text)
+	switch {
+	case err != nil:
+		return failed, aPeerFails
+	case !sameValues(other, want, exactly):
+		return failed, peersDiffer
+	}
+	return want, agreed
+}
+
+func inMustersDialect(t *testing.T, zone string, seed uint64) *pgx.Conn {
+	conn := loadedMuster(t, zone, seed)
+	execAll(t, conn, "SET muster.dialect = 'muster'")
+	return conn
+}
+
+func TestMusterAgreesWithDuckDBAndPostgreSQL(t *testing.T) {
+	address, seed := startPostgres(t), testseed.Draw(t)
+	zones := []string{"Europe/Berlin", "America/New_York", "UTC"}
+	c := newComparison(t, seed)
+	verdicts := map[string]int{}
+	for i, zone := range zones {
+		ours, theirs := inMustersDialect(t, zone, seed+uint64(i)), loadedPeers(t, address, zone, seed+uint64(i))
+		for range 1 + *statementCount/len(zones) {
+			kind, text := randomOfRules(c.random, peerRules(), peerForms)
+			want, verdict := theirs.ask(text)
+			if verdict == agreed {
+				verdict = c.compareWithPeers(zone, ours, kind, text, want)
+			}
+			verdicts[verdict]++
+		}
+	}
+	t.Log(verdicts)
+	c.report(80)
+	if verdicts[agreed] < *statementCount/3 {
+		t.Error("less than a third of the answers were compared")
+	}
+}
+
+func (c *comparison) compareWithPeers(zone string, ours *pgx.Conn, kind, text, want string) (verdict string) {
+	c.valid[kind]++
+	got, err := valuesOf(ours, text)
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && refusal.Code != "XX000" {
+		c.noteRefusal(fmt.Sprintf("%.70s", refusal.Message), text)
+		return weRefuse
+	}
+	c.ran[kind]++
+	if !sameValues(got, want, asMusterShows) {
+		c.Errorf("in %s: %s\n Muster: %s %v\n  peers: %s", zone, text, got, err, want)
+	}
+	return agreed
+}
+
+func TestRecordedAnswersOfDuckDBAndPostgreSQL(t *testing.T) {
+	ours := inMustersDialect(t, recordedZone, recordedSeed)
+	if *rewrite {
+		theirs := loadedPeers(t, startPostgres(t), recordedZone, recordedSeed)
+		record(t, peersFile, recorder{
+			draw:   func(r *rand.Rand) (string, string) { return randomOfRules(r, peerRules(), peerForms) },
+			theirs: func(text string) string { want, _ := theirs.ask(text); return want },
+			ours:   func(text string) (string, error) { return valuesOf(ours, text) },
+		})
+	}
+	for _, entry := range recordedEntries(t, peersFile) {
+		if got, err := valuesOf(ours, entry.text); err != nil || !sameValues(got, entry.want, asMusterShows) {
+			t.Errorf("%s\n Muster: %s %v\n  peers: %s", entry.text, got, err, entry.want)
+		}
+	}
+}
+
+func TestRandomStatementsHaveTheFunctionsOfDuckDBAndPostgreSQL(t *testing.T) {
+	theirs := loadedPeers(t, startPostgres(t), recordedZone, recordedSeed)
+	page, err := os.ReadFile("../../../docs/reference/functions.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	grammar := fmt.Sprint(slices.Collect(maps.Values(peerRules())), peerForms)
+	shared := 0
+	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)\\(").FindAllStringSubmatch(string(page), -1) {
+		name := row[1]
+		inPostgres, _ := valuesOf(theirs.postgres, "SELECT count(*) > 0 FROM pg_proc WHERE proname = '"+name+"'")
+		inDuckDB, _ := theirs.duck.values("SELECT count(*) > 0 FROM duckdb_functions() WHERE function_name = '" + name + "'")
+		if !strings.HasSuffix(inPostgres, "| t") || !strings.HasSuffix(inDuckDB, "| t") || unlikeFunctions[name] != "" {
+			continue
+		}
+		shared++
+		if !regexp.MustCompile(`\b` + name + `\b`).MatchString(grammar) {
+			t.Errorf("no random statement calls %s", name)
+		}
+	}
+	if shared < 60 {
+		t.Errorf("only %d functions are shared", shared)
+	}
+}
+
+// rowsMark begins an answer, which is thus never empty.
+const rowsMark = "rows"
+
+// valuesOf returns all rows in one line.
+func valuesOf(conn *pgx.Conn, text string) (string, error) {
+	rows, err := conn.Query(context.Background(), text, pgx.QueryExecModeSimpleProtocol)
+	if err != nil {
+		return failed, err
+	}
+	defer rows.Close()
+	cells := []string{rowsMark}
+	for rows.Next() {
+		values, _ := rows.Values() // Err has the error
+		cells = append(cells, "|")
+		for i, raw := range rows.RawValues() {
+			switch oid := rows.FieldDescriptions()[i].DataTypeOID; {
+			case raw == nil, oid == pgtype.IntervalOID:
+				cells = append(cells, cellOf(values[i]))
+			case oid == pgtype.BoolOID:
+				cells = append(cells, string(raw))
+			case oid == pgtype.DateOID, oid == pgtype.TimestampOID, oid == pgtype.TimestamptzOID:
+				cells = append(cells, timeCell(string(raw)))
+			case slices.Contains([]uint32{pgtype.Int2OID, pgtype.Int4OID, pgtype.Int8OID, pgtype.NumericOID, pgtype.Float4OID, pgtype.Float8OID}, oid):
+				cells = append(cells, "~"+string(raw))
+			default:
+				cells = append(cells, cellOf(string(raw)))
+			}
+		}
+	}
+	if rows.Err() != nil {
+		return failed, rows.Err()
+	}
+	return strings.Join(cells, " "), nil
+}
+
+// timeCell writes a DATE or a timestamp as the databases do, without a blank.
+func timeCell(text string) string { return "@" + strings.Replace(text, " ", "T", 1) }
+
+func sameValues(got, want string, same func(got, want string) bool) bool {
+	return slices.EqualFunc(strings.Fields(got), strings.Fields(want), same)
+}
+
+// exactly compares two cells. Numbers may differ by the rounding of a FLOAT, and durations by a millisecond.
+func exactly(got, want string) bool { return got == want || isNear(got, want, 1e-9) }
+
+// asMusterShows is exactly with two more allowances. A quotient shows six decimals or more, and a midnight may be shown as its DATE.
+func asMusterShows(got, want string) bool {
+	_, decimals, _ := strings.Cut(got, ".")
+	isMidnight := got[0] == '@' && strings.HasPrefix(want, got+"T00:00:00") && !strings.Contains(want, ".")
+	return exactly(got, want) || isMidnight || len(decimals) >= 6 && isNear(got, want, math.Pow10(-len(decimals)))
+}
+
+func isNear(a, b string, margin float64) bool {
+	isDuration := strings.HasSuffix(a, "ms")
+	if a[0] != '~' || b[0] != '~' || isDuration != strings.HasSuffix(b, "ms") {
+		return false
+	}
+	if isDuration {
+		margin = 1
+	}
+	x, errX := strconv.ParseFloat(strings.Trim(a, "~ms"), 64)
+	y, errY := strconv.ParseFloat(strings.Trim(b, "~ms"), 64)
+	return errX == nil && errY == nil && math.Abs(x-y) <= max(margin, 1e-12*math.Abs(y))
+}
