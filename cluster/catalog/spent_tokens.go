@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/internal/serveradmin"
+	"github.com/musterdb/muster/cluster/auth/serveradmin"
 )
 
 // A server that has no administrator creates one with the secret in --admin-token-file. That file outlives its token, and a restore can

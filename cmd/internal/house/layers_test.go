@@ -65,7 +65,7 @@ var layers = []layer{
 	}},
 	{"Catalog and replication", "definitions, backups, Raft, the network", []floor{
 		{"cluster/catalog"},
-		{"cluster/internal/serveradmin"},
+		{"cluster/auth/serveradmin"},
 		{"cluster/auth", "cluster/catalog/placement"},
 		{"cluster/backup"},
 		{"cluster/catalog/tables", "cluster/catalog/guardrules"},

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/cluster/auth/serveradmin"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/internal/serveradmin"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
