@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/clustertest/apitest"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
-	"github.com/musterdb/muster/cluster/internal/apitest"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/clustertest/apitest"
 	"github.com/musterdb/muster/cluster/intake"
-	"github.com/musterdb/muster/cluster/internal/apitest"
 	"github.com/musterdb/muster/cluster/node"
 )
 

@@ -24,8 +24,8 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/clustertest/stories"
 	"github.com/musterdb/muster/cluster/intake/source"
-	"github.com/musterdb/muster/cluster/intake/source/tracking/stories"
 	"github.com/musterdb/muster/cluster/node"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/intake/source/tracking/stories"
+	"github.com/musterdb/muster/cluster/clustertest/stories"
 )
 
 var sourceKey = regexp.MustCompile(`msk_\w+`)

@@ -6,8 +6,8 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest"
+	"github.com/musterdb/muster/cluster/clustertest/apitest"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
-	"github.com/musterdb/muster/cluster/internal/apitest"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"

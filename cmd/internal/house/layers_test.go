@@ -20,7 +20,7 @@ var layers = []layer{
 		{"cmd/internal"},
 		{"bench"},
 		{"cluster/clustertest/readtest", "cluster/clustertest/scenario", "cluster/clustertest/waystest", "cluster/clustertest/world"},
-		{"cluster/clustertest", "cluster/internal/apitest"},
+		{"cluster/clustertest", "cluster/clustertest/apitest"},
 	}},
 	{"Frontends", "start-up, protocols, and the client of COPY", []floor{
 		{"cluster/server"},
