@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"

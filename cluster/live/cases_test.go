@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/engine/oracle"
-	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle/random"
 	"github.com/musterdb/muster/storage/schema"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/engine/oracle/random"
-	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle/random"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"

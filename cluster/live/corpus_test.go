@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle"
-	"github.com/musterdb/muster/engine/oracle/random"
-	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle/random"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/print"

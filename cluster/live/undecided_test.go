@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/live"
-	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/testseed"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/live"
-	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/engine/enginetest/oracle/random"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/change"

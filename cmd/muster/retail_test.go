@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/engine/oracle/twin"
+	"github.com/musterdb/muster/engine/enginetest/oracle/twin"
 	"github.com/musterdb/muster/storage/testseed"
 )
 

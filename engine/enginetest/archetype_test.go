@@ -7,8 +7,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle"
-	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle/random"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/testseed"
 )

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/engine/exec/affinity"
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
@@ -19,7 +20,6 @@ import (
 	"github.com/musterdb/muster/engine/exec/population"
 	"github.com/musterdb/muster/engine/exec/rows"
 	"github.com/musterdb/muster/engine/exec/wire"
-	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"

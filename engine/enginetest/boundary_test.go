@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/musterdb/muster/engine/enginetest/oracle/random"
 	"github.com/musterdb/muster/engine/exec/population"
 	"github.com/musterdb/muster/engine/incremental/boundary"
-	"github.com/musterdb/muster/engine/oracle/random"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"

@@ -11,7 +11,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
-	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/query/plan"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/engine/exec/answer"
-	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"

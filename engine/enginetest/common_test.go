@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/parse"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/engine/oracle"
-	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 )

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine/enginetest"
-	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/testseed"
 )

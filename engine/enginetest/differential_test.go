@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/engine/enginetest"
-	"github.com/musterdb/muster/engine/oracle/random"
-	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle/random"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 	"github.com/musterdb/muster/storage/testseed"
 )
 

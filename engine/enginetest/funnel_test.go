@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/engine/enginetest/oracle/random"
 )
 
 // TestFunnelsAndAffinities holds the engine to the oracle on FUNNEL, AFFINITY and waterfalls as values alone.

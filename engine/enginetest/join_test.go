@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle/twin"
+	"github.com/musterdb/muster/engine/enginetest/oracle/twin"
 	"github.com/musterdb/muster/query/bind"
 )
 

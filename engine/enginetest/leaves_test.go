@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine/enginetest"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 	"github.com/musterdb/muster/engine/exec/cache"
-	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/testseed"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/storage/change"
 )

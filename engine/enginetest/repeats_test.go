@@ -5,7 +5,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/testseed"
 )

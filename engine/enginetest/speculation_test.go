@@ -8,8 +8,8 @@ import (
 
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/enginetest"
-	"github.com/musterdb/muster/engine/oracle"
-	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"

@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine/enginetest"
-	"github.com/musterdb/muster/engine/oracle"
-	"github.com/musterdb/muster/engine/oracle/script"
-	"github.com/musterdb/muster/engine/oracle/twin"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle/twin"
 )
 
 const (

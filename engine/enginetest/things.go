@@ -6,8 +6,8 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/engine/exec/lookup"
-	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"

@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/engine/enginetest/oracle/random"
 )
 
 // TestValues is TestWhole over bases with named values, look-ups by any value and sends.

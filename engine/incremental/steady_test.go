@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/engine/incremental/transition"
-	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"

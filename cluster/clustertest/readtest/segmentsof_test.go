@@ -14,7 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/replay"
 	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/engine/enginetest"
-	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/engine/enginetest/oracle/random"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"

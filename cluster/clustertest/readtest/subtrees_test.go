@@ -15,7 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/intake"
-	"github.com/musterdb/muster/engine/oracle/twin"
+	"github.com/musterdb/muster/engine/enginetest/oracle/twin"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/testseed"

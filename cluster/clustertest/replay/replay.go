@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/print"

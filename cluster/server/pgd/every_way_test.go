@@ -13,7 +13,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest/replay"
-	"github.com/musterdb/muster/engine/oracle/random"
+	"github.com/musterdb/muster/engine/enginetest/oracle/random"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/parse"

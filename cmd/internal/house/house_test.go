@@ -29,7 +29,7 @@ var onlyImporters = map[string]struct {
 	"github.com/hashicorp/go-hclog":         {[]string{"cluster/replica"}, "raft logs through it; ours goes on to slog"},
 	"github.com/alecthomas/kong":            {[]string{"cmd"}, "flags exist in commands only"},
 	"github.com/santhosh-tekuri/jsonschema": {[]string{"query/tree", "cluster/httpd"}, "the tests hold the published JSON Schemas with it"},
-	"modernc.org/sqlite":                    {[]string{"engine/oracle/twin"}, "the second opinion of the tests is asked in one place"},
+	"modernc.org/sqlite":                    {[]string{"engine/enginetest/oracle/twin"}, "the second opinion of the tests is asked in one place"},
 	"github.com/reeflective/readline":       {[]string{"cmd/internal/shell"}, "the editor of lines is behind an interface"},
 	"github.com/minio/minio-go":             {[]string{"cluster/backup"}, "where keys and requests to S3 go is decided in one place"},
 	"filippo.io/age":                        {[]string{"cluster/backup"}, "what a store shows and what it hides is decided in one place"},
@@ -209,7 +209,7 @@ func TestPureFloorsReadNoClock(t *testing.T) {
 	}
 	for _, f := range sources(t) {
 		pure := slices.ContainsFunc(pureFloors, func(d string) bool { return under(f.dir, d) })
-		if !pure || f.test || under(f.dir, "engine/oracle") || f.dir == "engine/exec/internal/evaltest" || f.dir == "storage/testseed" || f.syntax.Name.Name == "main" {
+		if !pure || f.test || under(f.dir, "engine/enginetest/oracle") || f.dir == "engine/enginetest/evaltest" || f.dir == "storage/testseed" || f.syntax.Name.Name == "main" {
 			continue
 		}
 		if slices.Contains(f.imports(), "math/rand") || slices.Contains(f.imports(), "math/rand/v2") {

@@ -85,7 +85,7 @@ var layers = []layer{
 		{"engine/incremental/boundary"},
 		{"engine/exec/affinity", "engine/exec/match", "engine/exec/operator"},
 		{"engine/exec/population", "engine/exec/rows", "engine/exec/groupby"},
-		{"engine/exec/eval", "engine/oracle"},
+		{"engine/exec/eval", "engine/enginetest/oracle"},
 		{"engine/exec/eventindex"},
 		{"engine/exec/answer"},
 		{"engine/exec/vector"},

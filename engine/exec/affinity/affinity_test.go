@@ -15,9 +15,9 @@ import (
 
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/enginetest"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/engine/exec/affinity"
 	"github.com/musterdb/muster/engine/exec/population"
-	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/kernel"

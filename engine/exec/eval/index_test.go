@@ -5,7 +5,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 )
 
 // TestIndexInPieces asks a chunk whose events are too many for one index.

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"

@@ -5,7 +5,7 @@ import (
 	"math"
 	"testing"
 
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"

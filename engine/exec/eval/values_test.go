@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/engine/scalar"

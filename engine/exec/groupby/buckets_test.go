@@ -4,8 +4,8 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/engine/exec/aggregate"
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 )
 
 // TestTermsOfManyCodes holds terms that are computed for batches of codes against the same row by row. Some are null for some codes, or

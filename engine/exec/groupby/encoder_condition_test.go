@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/engine/exec/eval"
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"

@@ -8,9 +8,9 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"

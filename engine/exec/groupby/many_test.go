@@ -9,9 +9,9 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"

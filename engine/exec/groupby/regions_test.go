@@ -5,8 +5,8 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/engine/exec/aggregate"
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
 	"github.com/musterdb/muster/engine/internal/scan"
 	"github.com/musterdb/muster/storage/kernel"
 )

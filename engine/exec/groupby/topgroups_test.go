@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/engine/internal/nodecodes"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"

@@ -8,9 +8,9 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/gather"
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
 	"github.com/musterdb/muster/engine/exec/order"
 )
 

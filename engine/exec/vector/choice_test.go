@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/musterdb/muster/engine/exec/internal/evaltest"
+	"github.com/musterdb/muster/engine/enginetest/evaltest"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/kernel"

@@ -7,10 +7,10 @@ import (
 
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/enginetest"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/exec/population"
 	"github.com/musterdb/muster/engine/incremental/boundary"
-	"github.com/musterdb/muster/engine/oracle"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 	"github.com/musterdb/muster/engine/incremental/internal/eventcache"
-	"github.com/musterdb/muster/engine/oracle/script"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"

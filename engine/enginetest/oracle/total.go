@@ -4,7 +4,7 @@ import (
 	"math/big"
 	"slices"
 
-	"github.com/musterdb/muster/engine/oracle/rank"
+	"github.com/musterdb/muster/engine/enginetest/oracle/rank"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"

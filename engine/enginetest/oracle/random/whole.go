@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/musterdb/muster/engine/oracle"
-	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"

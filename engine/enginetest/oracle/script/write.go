@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/zeebo/xxh3"

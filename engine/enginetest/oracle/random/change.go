@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 	"github.com/musterdb/muster/storage/schema"
 )
 

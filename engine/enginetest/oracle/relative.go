@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/musterdb/muster/engine/oracle/rank"
+	"github.com/musterdb/muster/engine/enginetest/oracle/rank"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle/steps"
+	"github.com/musterdb/muster/engine/enginetest/oracle/steps"
 )
 
 // ask reads events such as "a1 b1 c3", a type and an instant each, and steps such as "a, b<2, !c, >b<=1": < bounds a

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle/script"
-	"github.com/musterdb/muster/engine/oracle/twin"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle/twin"
 	"github.com/musterdb/muster/storage/testseed"
 )
 

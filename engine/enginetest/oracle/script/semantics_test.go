@@ -4,12 +4,12 @@ import (
 	"os"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 )
 
 // TestSemantics runs every example of the rules against the oracle, so that the manual cannot be wrong.
 func TestSemantics(t *testing.T) {
-	examples, err := script.RuleExamples(os.DirFS("../../.."))
+	examples, err := script.RuleExamples(os.DirFS("../../../.."))
 	if err != nil {
 		t.Fatal(err)
 	}

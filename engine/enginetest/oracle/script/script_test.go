@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle/script"
+	"github.com/musterdb/muster/engine/enginetest/oracle/script"
 )
 
-const scripts = "../../testdata/*.seg"
+const scripts = "../../../testdata/*.seg"
 
 func newOracle() script.System { return &script.Oracle{} }
 

@@ -4,7 +4,7 @@ import (
 	"math/big"
 	"testing"
 
-	"github.com/musterdb/muster/engine/oracle/rank"
+	"github.com/musterdb/muster/engine/enginetest/oracle/rank"
 )
 
 func TestShare(t *testing.T) {

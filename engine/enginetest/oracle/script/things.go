@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/musterdb/muster/engine/oracle"
+	"github.com/musterdb/muster/engine/enginetest/oracle"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/parse"

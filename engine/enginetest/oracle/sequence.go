@@ -4,7 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/musterdb/muster/engine/oracle/steps"
+	"github.com/musterdb/muster/engine/enginetest/oracle/steps"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"

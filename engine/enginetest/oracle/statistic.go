@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/engine/oracle/rank"
+	"github.com/musterdb/muster/engine/enginetest/oracle/rank"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 )

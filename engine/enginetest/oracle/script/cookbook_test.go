@@ -13,8 +13,8 @@ import (
 var rewrite = flag.Bool("rewrite", false, "write docs/reference/cookbook.md and cookbook.muster anew")
 
 const (
-	cookbook      = "../../../docs/reference/cookbook.md"
-	cookbookBases = "../../../docs/reference/cookbook.muster"
+	cookbook      = "../../../../docs/reference/cookbook.md"
+	cookbookBases = "../../../../docs/reference/cookbook.muster"
 )
 
 // chapters are the headings of the cookbook, by the first segment that stands below them.
@@ -43,12 +43,12 @@ Each recipe has its own small base, with contacts chosen to expose the most like
 
 Then paste a recipe into ~./muster shell~. The comment after it shows its result. ~AS OF~ sets the clock to the day of the sample data; omit it for your own data.
 
-The page and the file are generated from ~engine/testdata/corpus.seg~: ~go test ./engine/oracle/script -run TestCookbook -rewrite~.
+The page and the file are generated from ~engine/testdata/corpus.seg~: ~go test ./engine/enginetest/oracle/script -run TestCookbook -rewrite~.
 `
 
 // TestCookbook holds the cookbook and its bases to the conformance script of the corpus. TestDocs (cmd/muster) runs them.
 func TestCookbook(t *testing.T) {
-	text, err := os.ReadFile("../../testdata/corpus.seg")
+	text, err := os.ReadFile("../../../testdata/corpus.seg")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +63,7 @@ func TestCookbook(t *testing.T) {
 			}
 		}
 		if got, err := os.ReadFile(file); err != nil || string(got) != want {
-			t.Errorf("%s is stale (%v): go test ./engine/oracle/script -run TestCookbook -rewrite", file, err)
+			t.Errorf("%s is stale (%v): go test ./engine/enginetest/oracle/script -run TestCookbook -rewrite", file, err)
 		}
 	}
 }
