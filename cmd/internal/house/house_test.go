@@ -148,6 +148,25 @@ func TestArrowsPointDown(t *testing.T) {
 	}
 }
 
+func TestClusterFoldersImportOnlyDown(t *testing.T) {
+	rank := func(dir string) int {
+		return slices.IndexFunc(clusterFolders, func(folder string) bool { return under(dir, "cluster/"+folder) })
+	}
+	for _, f := range sources(t) {
+		if f.test || !under(f.dir, "cluster") {
+			continue
+		}
+		if rank(f.dir) < 0 {
+			t.Errorf("%s is in none of clusterFolders", f.path)
+		}
+		for _, path := range f.imports() {
+			if to := strings.TrimPrefix(path, module+"/"); under(to, "cluster") && rank(to) < rank(f.dir) {
+				t.Errorf("%s imports %s, whose folder is above its own in clusterFolders", f.path, to)
+			}
+		}
+	}
+}
+
 // TestClientLinksNoServer follows the imports of the Go client: of cluster it may reach the protocol and wait only, and neither engine nor the binder.
 func TestClientLinksNoServer(t *testing.T) {
 	all, reached := sources(t), []string{"cluster/client"}

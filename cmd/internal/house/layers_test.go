@@ -20,7 +20,7 @@ var layers = []layer{
 		{"cmd/internal"},
 		{"bench"},
 		{"cluster/clustertest/readtest", "cluster/clustertest/scenario", "cluster/clustertest/waystest", "cluster/clustertest/world"},
-		{"cluster/clustertest", "cluster/clustertest/apitest"},
+		{"cluster/clustertest"},
 	}},
 	{"Frontends", "start-up, protocols, and the client of COPY", []floor{
 		{"cluster/server"},
@@ -35,14 +35,15 @@ var layers = []layer{
 		{"cluster/api/internal/policy", "cluster/api/audit"},
 		{"cluster/api/internal/objects", "cluster/api/internal/rowspool"},
 	}},
-	{"Campaigns and ways in", "plans and reports; batches, loads, sources", []floor{
-		{"cluster/marketing/campaign/report"},
-		{"cluster/marketing/campaign"},
+	{"Ways in", "batches, loads and sources", []floor{
 		{"cluster/intake/source"},
 		{"cluster/intake"},
+		{"cluster/intake/finder"},
 	}},
-	{"Identity and consent", "whose row it is, and who has opted out", []floor{
-		{"cluster/marketing/merge", "cluster/intake/finder"},
+	{"Marketing", "campaigns, consent, identities and merges", []floor{
+		{"cluster/marketing/campaign/report"},
+		{"cluster/marketing/campaign"},
+		{"cluster/marketing/merge"},
 		{"cluster/marketing/consent"},
 		{"cluster/marketing/identity", "cluster/marketing/preset"},
 		{"cluster/marketing/systembase", "cluster/clustertest/fixture"},
@@ -87,6 +88,7 @@ var layers = []layer{
 		{"engine/exec/population", "engine/exec/rows", "engine/exec/groupby"},
 		{"engine/exec/eval", "engine/enginetest/oracle"},
 		{"engine/exec/eventindex"},
+		{"engine/enginetest/evaltest"},
 		{"engine/exec/answer"},
 		{"engine/exec/vector"},
 		{"engine/exec/aggregate", "engine/exec/order", "engine/exec/cache", "engine/exec/lookup", "engine/internal/scan"},
@@ -118,6 +120,13 @@ var layers = []layer{
 		{"storage/schema", "storage/internal/splitmix"},
 		{"storage/testnet", "storage/testseed", "storage/testtext"},
 	}},
+}
+
+// clusterFolders orders the folders of cluster from the top down. Nothing in a folder imports anything in an earlier one, so the
+// folders alone show the layers.
+var clusterFolders = []string{
+	"clustertest", "server", "httpd", "flightd", "api", "intake", "marketing", "node", "live", "catalog", "backup", "replica",
+	"transport", "webhook", "listener", "client", "protocol", "auth", "admission", "internal",
 }
 
 // placeOf returns the layer and the floor of the longest listed folder that holds a package. Floors are numbered
