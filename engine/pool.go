@@ -277,14 +277,11 @@ func (j *job) attempt(t *turn) (err error) {
 func Guarded(f func() error) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
-			err = &PanicError{Cause: cause, Stack: string(debug.Stack())}
+			err = &answer.PanicError{Cause: cause, Stack: string(debug.Stack())}
 		}
 	}()
 	return f()
 }
-
-// PanicError is a panic of evaluation, which is always a bug of Muster.
-type PanicError = answer.PanicError
 
 // after counts a task that ended. The first error stays: later ones are its consequence.
 func (b *batch) after(_ int, err error) (last bool) {

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/musterdb/muster/engine/exec/answer"
 )
 
 func TestPoolRunsEachTaskOnce(t *testing.T) {
@@ -108,7 +110,7 @@ func TestPoolSurvivesAPanic(t *testing.T) {
 	p := NewPool(1)
 	defer p.Close()
 	err := p.Each(context.Background(), 1, func(context.Context, int) error { panic("bug") })
-	var bug *PanicError
+	var bug *answer.PanicError
 	if !errors.As(err, &bug) || bug.Stack == "" {
 		t.Fatalf("Each = %v, want a PanicError with its stack", err)
 	}

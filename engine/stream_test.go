@@ -14,6 +14,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -218,7 +219,7 @@ func TestStreamErrors(t *testing.T) {
 	}
 	err = Stream(t.Context(), pool, shards, streamPlan(-1, nil), streamSchema(),
 		func(arrow.Record) (int, error) { panic("a bug") }, func(int) error { return nil })
-	var bug *PanicError
+	var bug *answer.PanicError
 	if !errors.As(err, &bug) {
 		t.Errorf("a panic comes back as %v", err)
 	}

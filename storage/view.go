@@ -118,17 +118,6 @@ func (v *View) Column(attr schema.AttrID, c int) *column.Chunk {
 	return v.AttrChunk(attr, c).Dense(v.ChunkLen(c), nil)
 }
 
-// Columns returns Column of the first chunks; those after them have no value.
-//
-// Deprecated: use AttrChunks, which copies nothing.
-func (v *View) Columns(attr schema.AttrID) []*column.Chunk {
-	var chunks []*column.Chunk
-	for c := range v.AttrChunks(attr) {
-		chunks = append(chunks, v.Column(attr, c))
-	}
-	return chunks
-}
-
 // Dict returns the dictionary of a TEXT or SET attribute, or nil if none of its values was ever set.
 func (v *View) Dict(attr schema.AttrID) *column.Dict {
 	if k, ok := v.findColumn(attr); ok {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -22,7 +23,7 @@ func (s *Service) userError(ctx context.Context, req Request, err error) error {
 		}
 		return withText(withCause(ctx, known), req.Text)
 	}
-	var bug *engine.PanicError
+	var bug *answer.PanicError
 	switch {
 	case errors.As(err, &bug):
 		// The statement is logged without its values, which may be personal data.

@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/exec/answer"
 )
 
 // A batch of a few hundred rows has a small part for each of 16 groups, and a call costs more than applying such a part. So the
@@ -106,7 +107,7 @@ func (n *Node) writeBundleHere(ctx context.Context, parts []forGroup[writeReques
 				a.Answer, err = nodeCall[forGroup[writeRequest], writeAnswer](writeCall).Call(ctx, n.router, n.id, part)
 				return err
 			})
-			bug, panicked := errors.AsType[*engine.PanicError](err)
+			bug, panicked := errors.AsType[*answer.PanicError](err)
 			if panicked {
 				n.cfg.Logger.Error("a write of another node panicked", "panic", bug.Cause, "stack", bug.Stack)
 			}

@@ -9,7 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/memory"
 
-	"github.com/musterdb/muster/engine"
+	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -31,7 +31,7 @@ func TestRewriteSurvivesPanics(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = n.Rewrite(t.Context(), q, sch, func(arrow.Record) (*change.Upsert, error) { panic("a bug") })
-	var bug *engine.PanicError
+	var bug *answer.PanicError
 	if !errors.As(err, &bug) || bug.Stack == "" {
 		t.Fatalf("Rewrite = %v, want a PanicError with its stack", err)
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -37,7 +37,7 @@ func (im *Import) typeColumns(d *decision) error {
 	return im.bindWithEmptyDates(d.columns, func() error { return im.bind(d) })
 }
 
-func withTypes(columns []bind.Column, found []tabular.Finding) []bind.Column {
+func withTypes(columns []names.Column, found []tabular.Finding) []names.Column {
 	columns = slices.Clone(columns)
 	for i, f := range found {
 		c := &columns[i]
@@ -74,7 +74,7 @@ const maxEmptyOperands = 8
 
 // bindWithEmptyDates calls rebind, which must read columns. Arithmetic takes a column without values for numbers. If that is a type
 // error, some of these columns become dates instead. No value depends on the choice, as all their cells are null.
-func (im *Import) bindWithEmptyDates(columns []bind.Column, rebind func() error) error {
+func (im *Import) bindWithEmptyDates(columns []names.Column, rebind func() error) error {
 	failure := rebind()
 	if known, ok := errors.AsType[*diag.Error](failure); !ok || known.Code != diag.Type {
 		return failure
@@ -98,7 +98,7 @@ func (im *Import) bindWithEmptyDates(columns []bind.Column, rebind func() error)
 }
 
 // timeTypeOf returns TIMESTAMP if a column is stored as one, and otherwise DATE.
-func (im *Import) timeTypeOf(c *bind.Column) schema.Type {
+func (im *Import) timeTypeOf(c *names.Column) schema.Type {
 	stored, _ := im.sch.TypeOf(im.cfg.Stmt.Target.Name, c.Name)
 	if stored.Kind == schema.KindTimestamp || c.Reads.Kind == schema.KindTimestamp {
 		return schema.Type{Kind: schema.KindTimestamp}
@@ -107,7 +107,7 @@ func (im *Import) timeTypeOf(c *bind.Column) schema.Type {
 }
 
 // emptyOperands returns the columns without values with which a statement computes.
-func emptyOperands(stmt *ast.CopyFrom, columns []bind.Column) (empty []int) {
+func emptyOperands(stmt *ast.CopyFrom, columns []names.Column) (empty []int) {
 	named := map[string]bool{}
 	note := func(x ast.Expr) bool {
 		if name, ok := x.(*ast.Name); ok {

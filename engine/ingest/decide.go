@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -14,7 +15,7 @@ import (
 
 // decision is a compiled mapping together with the schema changes that it requires.
 type decision struct {
-	columns      []bind.Column      // with their inferred types
+	columns      []names.Column     // with their inferred types
 	draft        *schema.Schema     // the base's schema with fields applied
 	plan         *write.MappingPlan // bound against draft
 	mapper       *Mapper            // nil after mapPlain

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -56,9 +57,9 @@ type Import struct {
 	sch *schema.Schema // of the base
 
 	survey     tabular.Survey
-	surveyed   bool          // the survey has seen the whole file
-	columns    []bind.Column // the input columns seen so far
-	shape      int           // the Batch.Shape from which columns was built
+	surveyed   bool           // the survey has seen the whole file
+	columns    []names.Column // the input columns seen so far
+	shape      int            // the Batch.Shape from which columns was built
 	overflow   keyOverflow
 	openScales bool               // see tabular.Column.OpenScale
 	outline    *write.MappingPlan // bound against columns and sch; nil after either changes
@@ -110,7 +111,7 @@ func (im *Import) NeedsSurvey(first *tabular.Batch) (bool, error) {
 	}
 	err := im.outlineOf(first)
 	// Any later line of a CSV may raise a question, which must come before the first write.
-	mayAskLater := first.Full && slices.ContainsFunc(im.columns, func(c bind.Column) bool { return c.Text })
+	mayAskLater := first.Full && slices.ContainsFunc(im.columns, func(c names.Column) bool { return c.Text })
 	return err == nil && (mayAskLater || im.needsSurvey()), err
 }
 
@@ -142,7 +143,7 @@ func (im *Import) nothingParsed(b *tabular.Batch) bool {
 
 // needsSurvey says whether a cell may change how others are read.
 func (im *Import) needsSurvey() bool {
-	return im.openScales || slices.ContainsFunc(im.columns, func(c bind.Column) bool { return c.Keyed }) ||
+	return im.openScales || slices.ContainsFunc(im.columns, func(c names.Column) bool { return c.Keyed }) ||
 		slices.ContainsFunc(im.allTargets(im.outline), func(t target) bool {
 			if im.midnights != nil && im.mayGiveDays(t) {
 				return true
@@ -182,7 +183,7 @@ func (im *Import) outlineOf(b *tabular.Batch) error {
 		if err := im.cfg.Dialect.CheckColumns(b.Columns); err != nil {
 			return diag.New(diag.Invalid, im.fileSpan(), "%v", err).WithHint("write the column's name as its header has it, as in decimal = 'amount=,'")
 		}
-		im.columns = make([]bind.Column, len(b.Columns))
+		im.columns = make([]names.Column, len(b.Columns))
 		im.shape = b.Shape()
 		im.outline = nil
 		im.decision = nil
@@ -327,7 +328,7 @@ func (im *Import) draftOfStream(ctx context.Context, b *tabular.Batch) (Result, 
 
 // knows says whether the survey has seen the columns of a batch.
 func (im *Import) knows(b *tabular.Batch) bool {
-	same := func(c tabular.Column, seen bind.Column) bool { return c.Name == seen.Name }
+	same := func(c tabular.Column, seen names.Column) bool { return c.Name == seen.Name }
 	return b.Shape() <= im.shape && slices.EqualFunc(b.Columns, im.columns[:min(len(b.Columns), len(im.columns))], same)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
@@ -162,7 +163,7 @@ func TestSizes(t *testing.T) {
 // TestUnreadableColumn holds that a column whose type no attribute can have clears nothing: COPY without a list names
 // it and is refused, one with a list takes the others.
 func TestUnreadableColumn(t *testing.T) {
-	cols := []bind.Column{
+	cols := []names.Column{
 		FileColumn(&tabular.Column{Name: "id", Type: schema.Type{Kind: schema.KindText}}),
 		FileColumn(&tabular.Column{Name: "name", Unsupported: "list of structs"}),
 	}

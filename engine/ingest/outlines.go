@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -26,7 +27,7 @@ const maxCachedColumns = 256
 type cachedOutline struct {
 	sch     *schema.Schema
 	target  string
-	columns []bind.Column
+	columns []names.Column
 	bound   boundMapping
 	plain   atomic.Pointer[plainDecision] // nil until a batch of plain cells was decided
 }
@@ -38,7 +39,7 @@ type boundMapping struct {
 }
 
 // outline binds a statement over columns whose values are not known yet. It also returns the cache's entry, if there is one.
-func (c *OutlineCache) outline(stmt *ast.CopyFrom, columns []bind.Column, sch *schema.Schema, options func(*schema.Schema) bind.Options) (boundMapping, *cachedOutline, error) {
+func (c *OutlineCache) outline(stmt *ast.CopyFrom, columns []names.Column, sch *schema.Schema, options func(*schema.Schema) bind.Options) (boundMapping, *cachedOutline, error) {
 	var slot *atomic.Pointer[cachedOutline]
 	if c != nil && onlyNamesTarget(stmt) && len(columns) <= maxCachedColumns {
 		slot = c.slotOf(sch, stmt.Target.Name, columns)
@@ -61,7 +62,7 @@ func (c *OutlineCache) outline(stmt *ast.CopyFrom, columns []bind.Column, sch *s
 	return bound, e, nil
 }
 
-func (c *OutlineCache) slotOf(sch *schema.Schema, target string, columns []bind.Column) *atomic.Pointer[cachedOutline] {
+func (c *OutlineCache) slotOf(sch *schema.Schema, target string, columns []names.Column) *atomic.Pointer[cachedOutline] {
 	hash := xxh3.HashStringSeed(target, uint64(sch.Base))
 	for i := range columns {
 		hash = xxh3.HashStringSeed(columns[i].Name, hash)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -13,12 +14,12 @@ import (
 func TestCachedOutlinesEqualFreshOnes(t *testing.T) {
 	type request struct {
 		stmt    *ast.CopyFrom
-		columns []bind.Column
+		columns []names.Column
 		sch     *schema.Schema
 	}
-	texts := func(names ...string) (columns []bind.Column) {
-		for _, name := range names {
-			columns = append(columns, bind.Column{Name: name, Text: true})
+	texts := func(headers ...string) (columns []names.Column) {
+		for _, name := range headers {
+			columns = append(columns, names.Column{Name: name, Text: true})
 		}
 		return columns
 	}
@@ -30,7 +31,7 @@ func TestCachedOutlinesEqualFreshOnes(t *testing.T) {
 		{contacts, texts("id", "n"), openBase()},
 		{onlyNew, texts("id", "n"), strict},
 		{contacts, texts("n", "id"), strict},
-		{contacts, append(texts("id"), bind.Column{Name: "n", Type: schema.Type{Kind: schema.KindInt}}), strict},
+		{contacts, append(texts("id"), names.Column{Name: "n", Type: schema.Type{Kind: schema.KindInt}}), strict},
 		{&ast.CopyFrom{Target: ast.Ident{Name: "buy"}}, texts("contact", "time", "amount"), strict},
 	}
 	options := func(*schema.Schema) bind.Options { return bind.Options{Clock: clock} }

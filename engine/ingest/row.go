@@ -6,8 +6,8 @@ import (
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -74,11 +74,11 @@ func sortByRow(rows []tabular.RowError) {
 
 // FileColumn says what the binder must know of a column before its values are surveyed. The cells of a JSON column may
 // differ in type from row to row: in expressions they are texts, which are read as what is needed there.
-func FileColumn(c *tabular.Column) bind.Column {
+func FileColumn(c *tabular.Column) names.Column {
 	if c.Unsupported != "" {
-		return bind.Column{Name: c.Name, Unreadable: c.Unsupported}
+		return names.Column{Name: c.Name, Unreadable: c.Unsupported}
 	}
-	return bind.Column{
+	return names.Column{
 		Name:        c.Name,
 		Type:        c.Type,
 		Text:        c.Untyped,

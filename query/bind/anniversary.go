@@ -52,7 +52,7 @@ func (b *binder) anniversaryBetween(call ast.Expr, first, last int64) (plan.Expr
 		return nil, diag.New(diag.Type, o.X.Span(), "ANNIVERSARY takes DATE or TIMESTAMP; %s", o.Describe()).
 			WithHint("if it holds dates, name their pattern: ANNIVERSARY(parse_date(%s, 'MM/DD')) reads 03/15, and 'YYYY-MM-DD' reads 1990-03-15", phrase.Expr(o.X))
 	default:
-		f := typing.Function{Takes: typing.ATime}
+		f := typing.Function{Takes: plan.ATime}
 		return nil, b.argumentTypeError(&ast.Call{Fn: ast.Ident{Name: "ANNIVERSARY"}}, f, o, schema.KindDate)
 	}
 	args := []plan.Expr{day, plan.IntConst(schema.KindDate, max(first, firstDay)), plan.IntConst(schema.KindDate, min(last, lastDay))}

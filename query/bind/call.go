@@ -71,7 +71,7 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	}
 
 	// now() and today() are constants, because the clock is fixed for the statement.
-	if f.Takes == typing.NoArgument {
+	if f.Takes == plan.NoArgument {
 		if x.Fn.Name == "now" {
 			return plan.IntConst(schema.KindTimestamp, b.clock), nil
 		}
@@ -225,7 +225,7 @@ func firstText(x *ast.Call) (*ast.Literal, bool) {
 // arguments checks and coerces a function's arguments, and returns its result type.
 func (b *binder) arguments(x *ast.Call, f typing.Function, args []operand) (plan.Type, error) {
 	switch f.Takes {
-	case typing.AnyValues:
+	case plan.AnyValues:
 		if f.Fn != plan.FnCoalesce { // least and greatest compare as < does
 			b.keys.besideNumbers(args)
 			if err := typeComparedCells(b, args, true); err != nil {
@@ -237,13 +237,13 @@ func (b *binder) arguments(x *ast.Call, f typing.Function, args []operand) (plan
 			err = diag.New(diag.Type, x.At, "%s has no order, so there is no %s", phrase.Type(t), x.Fn.Name)
 		}
 		return t, err
-	case typing.ANumber:
+	case plan.ANumber:
 		return b.numericArguments(x, f, args)
-	case typing.ATextToMend:
+	case plan.ATextToMend:
 		return b.textFunctionArguments(x, f, args)
-	case typing.AUnit:
+	case plan.AUnit:
 		return b.dateTruncArguments(args)
-	case typing.ASalt:
+	case plan.ASalt:
 		if !typing.IsText(args[0].E) {
 			return plan.Type{}, diag.New(diag.Type, args[0].X.Span(), "bucket takes a fixed text").WithHint("write %s", f.Usage)
 		}
@@ -262,7 +262,7 @@ func (b *binder) oneArgument(x *ast.Call, f typing.Function, o *operand) (plan.T
 	want := schema.KindText
 	result := plan.Of(schema.KindInt)
 	switch f.Takes {
-	case typing.ATime, typing.AnInstant:
+	case plan.ATime, plan.AnInstant:
 		if (typing.IsText(o.E) || isFileText(b, o.E)) && !typing.IsTime(o.E) {
 			if err := b.coerce(o, plan.Of(schema.KindTimestamp)); err != nil {
 				return result, err
@@ -270,10 +270,10 @@ func (b *binder) oneArgument(x *ast.Call, f typing.Function, o *operand) (plan.T
 		}
 		typeCells(b, o, isTimeType)
 		want = schema.KindTimestamp
-		if f.Takes == typing.ATime && o.E.Type().Kind == schema.KindDate {
+		if f.Takes == plan.ATime && o.E.Type().Kind == schema.KindDate {
 			want = schema.KindDate
 		}
-	case typing.ASet:
+	case plan.ASet:
 		want = schema.KindSet
 		typeCellsAs(b, o, want)
 	default:
@@ -290,7 +290,7 @@ func (b *binder) oneArgument(x *ast.Call, f typing.Function, o *operand) (plan.T
 
 func (b *binder) argumentTypeError(x *ast.Call, f typing.Function, o operand, want schema.Kind) error {
 	what := want.String()
-	if f.Takes == typing.ATime {
+	if f.Takes == plan.ATime {
 		what = "DATE or TIMESTAMP"
 	}
 	e := diag.New(diag.Type, o.X.Span(), "%s takes %s; %s", x.Fn.Name, what, o.Describe())
@@ -301,7 +301,7 @@ func (b *binder) argumentTypeError(x *ast.Call, f typing.Function, o operand, wa
 		return e.WithHint("write length(%s)", phrase.Expr(o.X))
 	case f.Fn == plan.FnHour && k == schema.KindDate:
 		return e.WithHint("a DATE is a day without hours")
-	case f.Takes == typing.ATime && k == schema.KindText:
+	case f.Takes == plan.ATime && k == schema.KindText:
 		return e.WithHint("if it holds dates, write %s(TRY_CAST(%s AS DATE))", x.Fn.Name, phrase.Expr(o.X))
 	}
 	return e

@@ -41,7 +41,7 @@ func cellTextsOf(b *binder, operands ...operand) cellTexts {
 	return cells
 }
 
-func (c *cellTexts) add(e plan.Expr, columns []Column) {
+func (c *cellTexts) add(e plan.Expr, columns []names.Column) {
 	if e.Type().Kind != schema.KindText {
 		return
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
@@ -33,7 +34,7 @@ func FuzzBind(f *testing.F) {
 		if err != nil {
 			return
 		}
-		for _, columns := range [][]bind.Column{csv, typed, nil} {
+		for _, columns := range [][]names.Column{csv, typed, nil} {
 			checkError(t, text, s, columns)
 		}
 	})
@@ -47,7 +48,7 @@ func everything() *schema.Schema {
 	return sch
 }
 
-func checkError(t *testing.T, text string, s ast.Stmt, columns []bind.Column) {
+func checkError(t *testing.T, text string, s ast.Stmt, columns []names.Column) {
 	_, err := bindAny(s, everything(), columns)
 	var d *diag.Error
 	switch {

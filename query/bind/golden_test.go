@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
@@ -30,10 +31,10 @@ var (
 var rewrite = flag.Bool("rewrite", false, "rewrite the golden files")
 
 // csv is the header of the file that COPY reads in the golden files; typed is the same of a typed file.
-var csv = []bind.Column{{Name: "CustomerID", Text: true}, {Name: "InvoiceDate", Text: true}, {Name: "Quantity", Text: true},
+var csv = []names.Column{{Name: "CustomerID", Text: true}, {Name: "InvoiceDate", Text: true}, {Name: "Quantity", Text: true},
 	{Name: "UnitPrice", Text: true}, {Name: "Country", Text: true}, {Name: "Order ID", Text: true}}
 
-var typed = []bind.Column{{Name: "id", Type: typ(schema.KindInt)}, {Name: "created_at", Type: typ(schema.KindTimestamp)},
+var typed = []names.Column{{Name: "id", Type: typ(schema.KindInt)}, {Name: "created_at", Type: typ(schema.KindTimestamp)},
 	{Name: "age", Type: decimal(0)}, {Name: "nick", Type: typ(schema.KindText)}, {Name: "ok", Type: typ(schema.KindBool)}}
 
 // TestGolden runs testdata/*.txt: blocks of a statement, a line of ----, and the plan or the error.
@@ -208,7 +209,7 @@ func optionsOf(s ast.Stmt) bind.Options {
 	return opt
 }
 
-func bindAny(s ast.Stmt, sch *schema.Schema, columns []bind.Column) (string, error) {
+func bindAny(s ast.Stmt, sch *schema.Schema, columns []names.Column) (string, error) {
 	options := func() bind.Options { return optionsOf(s) }
 	switch s := s.(type) {
 	case *ast.CreateSegment:

@@ -13,6 +13,7 @@ import (
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
@@ -257,7 +258,7 @@ func inOrder(q *plan.Query) bool {
 }
 
 // petColumns is the header of the file that COPY reads.
-var petColumns = []bind.Column{{Name: "owner", Text: true}, {Name: "id", Text: true}, {Name: "contact", Text: true}, {Name: "species", Text: true},
+var petColumns = []names.Column{{Name: "owner", Text: true}, {Name: "id", Text: true}, {Name: "contact", Text: true}, {Name: "species", Text: true},
 	{Name: "born", Text: true}, {Name: "store_id", Text: true}, {Name: "type", Text: true}, {Name: "colour", Text: true}, {Name: "time", Text: true}}
 
 func changed(sch *schema.Schema, f func() (*schema.Schema, error)) (string, error) {

@@ -64,7 +64,7 @@ func TestListsWithoutRows(t *testing.T) {
 	}
 }
 
-func names(n int) (out []ast.SegmentName) {
+func segmentNames(n int) (out []ast.SegmentName) {
 	for i := range n {
 		out = append(out, ast.SegmentName{Name: ast.Ident{Name: fmt.Sprint("s", i)}})
 	}
@@ -80,9 +80,9 @@ func TestTreesOfSets(t *testing.T) {
 	}
 	manyRefused(t, &ast.Count{Where: &ast.GroupSets{Segments: []ast.SegmentName{polish}}}, "stand by themselves after GROUP BY")
 	manyRefused(t, grouped(&ast.GroupSets{}), "takes 1 to 256 segments, not 0")
-	manyRefused(t, grouped(&ast.GroupSets{Segments: names(257)}), "takes 1 to 256 segments, not 257")
+	manyRefused(t, grouped(&ast.GroupSets{Segments: segmentNames(257)}), "takes 1 to 256 segments, not 257")
 	manyRefused(t, &ast.Overlap{}, "OVERLAP takes segments")
-	manyRefused(t, &ast.Overlap{Names: names(17)}, "at most 16 segments, not 17")
+	manyRefused(t, &ast.Overlap{Names: segmentNames(17)}, "at most 16 segments, not 17")
 	manyRefused(t, &ast.Count{Where: &ast.Transition{Segment: polish}}, "need a window")
 	manyRefused(t, &ast.CreateWaterfall{Name: ast.Ident{Name: "w"}}, "1 to 256 parts, not 0")
 	manyRefused(t, &ast.CreateWaterfall{Name: ast.Ident{Name: "a\x01"}, Parts: make([]ast.WaterfallPart, 1)}, "control characters")

@@ -35,10 +35,6 @@ type ScanResolver interface {
 	Definition(column plan.Expr) plan.Expr
 	// Beside has the scan of such a column compute x too, and returns the column of x.
 	Beside(column, x plan.Expr) plan.Expr
-	// MayBeRounded is not called.
-	//
-	// Deprecated: Subqueries do not round quotients.
-	MayBeRounded(column plan.Expr) bool
 }
 
 // Relation binds expressions over the columns of a Resolver.
@@ -146,16 +142,6 @@ func (r *Relation) Printed(item plan.Item) plan.Item { return shownDays(r.b, pri
 
 // Item returns a column as one of the statement's answer.
 func (r *Relation) Item(name string, column plan.Expr) plan.Item { return r.b.column(name, column) }
-
-// Value returns a column as expressions read it. The dialect postgresql passes a quotient on as a FLOAT, which is a numeric again here.
-//
-// Deprecated: With Options.ForOperators, columns keep their quotients.
-func (r *Relation) Value(column plan.Expr) plan.Expr {
-	if column.Type().Kind == schema.KindFloat && r.b.isNumeric(column) {
-		return asNumeric(column)
-	}
-	return column
-}
 
 // Selection is a bound SELECT without its FROM. It may have window functions without groups, and DISTINCT is not turned into
 // groups.
@@ -400,14 +386,6 @@ func OpenTable(s *ast.Select, sch *schema.Schema, opt Options) (*Table, error) {
 	q.Visible = len(q.Items)
 	q.Relatives = slices.Clone(b.rels.list)
 	return &Table{Query: q, b: b}, nil
-}
-
-// Add binds an expression over the table's rows, and makes it the last column.
-//
-// Deprecated: Use AddValue.
-func (t *Table) Add(x ast.Expr) error {
-	_, err := t.AddValue(x)
-	return err
 }
 
 // AddValue binds an expression over the table's rows, and makes it the last column. It returns the value as a further expression would

@@ -7,9 +7,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Column is a column of a file.
-type Column = names.Column
-
 // scope determines what names and aggregates mean at the binder's current position.
 type scope struct {
 	names.Scope

@@ -18,7 +18,7 @@ func Constants(sch *schema.Schema, opt Options) (*Values, error) {
 }
 
 // OverColumns returns a binder of values in which names are the columns of a file.
-func OverColumns(columns []Column, sch *schema.Schema, opt Options) (*Values, error) {
+func OverColumns(columns []names.Column, sch *schema.Schema, opt Options) (*Values, error) {
 	b, err := newBinder(sch, opt, names.Scope{Kind: names.OfFile, Columns: columns})
 	return &Values{b}, err
 }
@@ -87,12 +87,9 @@ func (v *Values) Instant(x ast.Expr, after string) (int64, error) {
 }
 
 // TextColumn returns the file column that e is, if that column is untyped text.
-func (v *Values) TextColumn(e plan.Expr) (Column, bool) {
+func (v *Values) TextColumn(e plan.Expr) (names.Column, bool) {
 	if !isFileText(v.b, e) {
-		return Column{}, false
+		return names.Column{}, false
 	}
 	return v.b.scope.Columns[e.(*plan.Prop).ByEvent[0]], true
 }
-
-// OnlyWhere returns a value that is null unless a condition holds.
-func OnlyWhere(cond, value plan.Expr) plan.Expr { return nullUnless(cond, value) }

@@ -2,8 +2,3 @@ package diag
 
 // SettingDialect says how to get the dialect postgresql.
 const SettingDialect = "run SET muster.dialect = 'postgresql' in the shell, the console or psql, or add dialect=postgresql to an HTTP request"
-
-// ChoosingDialect names one way to get the dialect postgresql.
-//
-// Deprecated: SettingDialect names all.
-const ChoosingDialect = "connect with psql or a driver for PostgreSQL, and SET muster.dialect = 'postgresql'"

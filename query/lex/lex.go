@@ -84,11 +84,6 @@ func invalidAt(text string) int {
 	return len(text)
 }
 
-// NewOfPostgreSQL is New.
-//
-// Deprecated: Both dialects have the same tokens. Use New.
-func NewOfPostgreSQL(text string) (*Scanner, error) { return New(text) }
-
 // All returns every token of a statement, the last of kind EOF.
 func All(text string) ([]Token, error) {
 	s, err := New(text)

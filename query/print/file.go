@@ -1,8 +1,6 @@
 package print
 
 import (
-	"strings"
-
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
 )
@@ -58,11 +56,4 @@ func (p *printer) fileOption(o ast.Option) {
 	default:
 		p.words(" = ", lex.Quote(o.Value, '\''))
 	}
-}
-
-// Options returns WITH and a list of options.
-func Options(options []ast.Option) string {
-	var p printer
-	p.withOptions(options)
-	return strings.TrimSpace(p.String())
 }

@@ -8,12 +8,6 @@ import (
 	"github.com/musterdb/muster/query/plan"
 )
 
-// Distribute is AllowShipping, and then Place by estimates alone.
-func (p *Plan) Distribute() {
-	p.AllowShipping()
-	_ = p.Place(nil) // only a Runner can fail
-}
-
 // AllowShipping turns correlated subqueries into joins, and lets Place send subtrees to the shards. It must come after the rules of access
 // have been applied to Pieces, since placing copies their plans, and nothing looks at the copies.
 func (p *Plan) AllowShipping() {

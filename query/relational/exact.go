@@ -58,6 +58,3 @@ func (sc *scope) Beside(column, x plan.Expr) plan.Expr {
 	}
 	return sc.p.exactColumn(scan, item)
 }
-
-// MayBeRounded is part of bind.ScanResolver.
-func (*scope) MayBeRounded(plan.Expr) bool { return false }

@@ -145,11 +145,6 @@ func (p *planner) roundAnswer() {
 	}
 }
 
-// Warnings returns nothing.
-//
-// Deprecated: Subqueries do not round quotients, which was all that it warned of.
-func (p *Plan) Warnings() []diag.Warning { return nil }
-
 // finish optimises the operators of a statement whose Answer is set.
 func (p *planner) finish(root Operator) (*Plan, error) {
 	answered := columnSet{}

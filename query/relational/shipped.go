@@ -14,8 +14,6 @@ type Shipped struct {
 	Order []plan.OverOrder
 	// ByKey says that the ranges are those of a key other than the contact; see KeyedSubtree.
 	ByKey bool
-	// Deprecated: Unshipped is always nil. A subtree is shipped only after its broadcasts are known to fit.
-	Unshipped Operator
 }
 
 // Broadcast is rows that are computed before their join is placed. They travel with it if it is shipped.

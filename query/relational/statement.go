@@ -58,42 +58,6 @@ func selectOfCount(count *ast.Count) *ast.Select {
 	return &ast.Select{Items: []ast.Item{item}, From: ast.Ident{Name: bind.ContactsTable, At: at}, Where: count.Where, AsOf: count.AsOf}
 }
 
-// Refused is a SELECT that bind.Query has refused, and that may be legal all the same.
-type Refused struct {
-	Select *ast.Select
-	choice Choice
-}
-
-// MayPlan says whether a statement is worth planning after bind.Query has returned an error for it, which may be nil.
-//
-// Deprecated: PlanStatement takes all these steps.
-func MayPlan(stmt ast.Stmt, refusal error) (Refused, bool) {
-	s, ok := stmt.(*ast.Select)
-	if !ok || refusal == nil {
-		return Refused{}, false
-	}
-	return Refused{s, Choice{refusal}}, oneplan.IsObstacle(s, refusal)
-}
-
-// New is PlanSelect that fails with the binder's refusal where that is the better error.
-//
-// Deprecated: Use PlanStatement or PlanSelect.
-func New(ctx context.Context, r Refused, sch *schema.Schema, opt bind.Options) (*Plan, error) {
-	p, err := PlanSelect(ctx, r.Select, sch, opt)
-	if err != nil {
-		return nil, r.choice.Reword(err)
-	}
-	return p, nil
-}
-
-// Distribute is AllowShipping, and then Plan.Place by estimates alone.
-func (s *Statement) Distribute(opt bind.Options) {
-	s.AllowShipping(opt)
-	if s.Tree != nil {
-		_ = s.Tree.Place(nil) // only a Runner can fail
-	}
-}
-
 // AllowShipping is Plan.AllowShipping. It also gives a Tree to a Query with window functions over groups by contact, or with many groups
 // of which it keeps few.
 func (s *Statement) AllowShipping(opt bind.Options) {

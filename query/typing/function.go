@@ -9,27 +9,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Argument says what a function takes.
-type Argument = plan.Argument
-
-// What functions take; see [plan.Argument].
-const (
-	NoArgument  = plan.NoArgument
-	AnyValues   = plan.AnyValues
-	AText       = plan.AText
-	ANumber     = plan.ANumber
-	ATime       = plan.ATime
-	AnInstant   = plan.AnInstant
-	ASet        = plan.ASet
-	ASalt       = plan.ASalt
-	AUnit       = plan.AUnit
-	ATextToMend = plan.ATextToMend
-)
-
 // Function is a function of single values: how many arguments it takes, and an example of it.
 type Function struct {
 	Fn       plan.Fn
-	Takes    Argument
+	Takes    plan.Argument
 	Min, Max int
 	Usage    string
 }
@@ -47,14 +30,14 @@ var Functions = func() map[string]Function {
 
 // Formula is a function that is computed from others.
 type Formula struct {
-	Arguments [4]Argument
+	Arguments [4]plan.Argument
 	Usage     string
 }
 
 // Takes returns what an argument is, counted from 0.
-func (f Formula) Takes(argument int) Argument {
+func (f Formula) Takes(argument int) plan.Argument {
 	if argument >= len(f.Arguments) {
-		return NoArgument
+		return plan.NoArgument
 	}
 	return f.Arguments[argument]
 }
@@ -71,7 +54,7 @@ var Formulas = func() map[string]Formula {
 }()
 
 // RowNumber is row_number(), which is not among Functions because only the list of COPY has it.
-var RowNumber = Function{plan.FnRowNumber, NoArgument, 0, 0, "row_number()"}
+var RowNumber = Function{plan.FnRowNumber, plan.NoArgument, 0, 0, "row_number()"}
 
 // FunctionNames returns the names of all functions, aggregates too, sorted.
 func FunctionNames() []string {

@@ -53,16 +53,6 @@ func Aggregated(of plan.Type) plan.Type {
 	return plan.Type{Type: of.Type, Quotient: of.IsFraction(), Aggregated: of.IsFraction()}
 }
 
-// Totalled returns what a total is of if it adds quotients as they are shown, as it does with durations.
-func Totalled(t plan.Total) plan.Expr {
-	of := t.X.Type()
-	adds := t.Fn == plan.TotalSum || t.Fn == plan.TotalAvg || t.Fn == plan.TotalMedian && t.Percent == 0
-	if !of.Quotient || !adds {
-		return t.X
-	}
-	return Rounded(t.X)
-}
-
 // Rounded returns a quotient as it is shown.
 func Rounded(x plan.Expr) plan.Expr {
 	t := plan.Type{Type: x.Type().Type}

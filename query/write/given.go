@@ -10,13 +10,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Given returns what an assignment of a constant brings, with the type that open schema would give it; false if it brings
-// no value, or one that differs from row to row. Of x = x + 1 it is the 1. A word for no value brings no type.
-func Given(a ast.Assign, sch *schema.Schema, opt bind.Options) (Field, bool) {
-	return GivenTo("", a, sch, opt)
-}
-
-// GivenTo is Given for an assignment to a column of a target, as a cell of which a parameter is read.
+// GivenTo returns what an assignment of a constant to a column of a target brings, with the type that open schema would give it; false
+// if it brings no value, or one that differs from row to row. Of x = x + 1 it is the 1. A word for no value brings no type. A parameter
+// is read as a cell of the column.
 func GivenTo(target string, a ast.Assign, sch *schema.Schema, opt bind.Options) (Field, bool) {
 	f := Field{Name: ast.Dotted(a.Name.Parts)}
 	b, err := constants(sch, opt)

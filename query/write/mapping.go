@@ -92,13 +92,13 @@ type MappedColumn struct {
 
 // Mapping binds COPY … FROM over the columns of the file. Without a list every column is mapped to the
 // attribute or property that has its name.
-func Mapping(s *ast.CopyFrom, columns []bind.Column, sch *schema.Schema, opt bind.Options) (*MappingPlan, error) {
+func Mapping(s *ast.CopyFrom, columns []names.Column, sch *schema.Schema, opt bind.Options) (*MappingPlan, error) {
 	return mapping(&mapper{columns: columns, stmt: s, opt: opt}, sch)
 }
 
 // Outline is Mapping before the values of the columns are known. It tells which are read as what; the types of new names
 // mean nothing.
-func Outline(s *ast.CopyFrom, columns []bind.Column, sch *schema.Schema, opt bind.Options) (*MappingPlan, error) {
+func Outline(s *ast.CopyFrom, columns []names.Column, sch *schema.Schema, opt bind.Options) (*MappingPlan, error) {
 	return mapping(&mapper{columns: columns, stmt: s, opt: opt, outline: true}, sch)
 }
 
@@ -160,7 +160,7 @@ func mapping(m *mapper, sch *schema.Schema) (*MappingPlan, error) {
 }
 
 // checkColumns refuses a header that names a column twice.
-func checkColumns(s *ast.CopyFrom, columns []bind.Column) error {
+func checkColumns(s *ast.CopyFrom, columns []names.Column) error {
 	seen := make(map[string]bool, len(columns))
 	for _, c := range columns {
 		if seen[c.Name] {
@@ -181,7 +181,7 @@ func fileSpan(s *ast.CopyFrom) diag.Span {
 
 type mapper struct {
 	*binder
-	columns []bind.Column
+	columns []names.Column
 	stmt    *ast.CopyFrom
 	opt     bind.Options
 	outline bool
@@ -289,11 +289,11 @@ func (m *mapper) overTexts(x ast.Expr, failure error) (_ typing.Operand, isValid
 	if known, ok := errors.AsType[*diag.Error](failure); !ok || known.SQLState == diag.InvalidDatetimeFormat {
 		return typing.Operand{}, false
 	}
-	return m.rebind(x, func(c *bind.Column) { c.Reads = schema.Type{} })
+	return m.rebind(x, func(c *names.Column) { c.Reads = schema.Type{} })
 }
 
 // rebind binds an expression over changed columns.
-func (m *mapper) rebind(x ast.Expr, change func(*bind.Column)) (_ typing.Operand, isValid bool) {
+func (m *mapper) rebind(x ast.Expr, change func(*names.Column)) (_ typing.Operand, isValid bool) {
 	columns := slices.Clone(m.columns)
 	for i := range columns {
 		change(&columns[i])
@@ -323,7 +323,7 @@ func (m *mapper) assignedValue(name string, t schema.Type, inferred bool, o typi
 	}
 	// date_trunc makes a TIMESTAMP of a text, but inferMapped has seen a column of dates. An outline has no types yet.
 	if t.Kind == schema.KindDate {
-		day, isValid := m.rebind(o.X, func(c *bind.Column) { c.StaysDate = c.Infer == t || !c.Infer.Storable() })
+		day, isValid := m.rebind(o.X, func(c *names.Column) { c.StaysDate = c.Infer == t || !c.Infer.Storable() })
 		if isValid && day.E.Type().Kind == schema.KindDate {
 			return m.Assigned(name, t, day)
 		}

@@ -8,7 +8,6 @@ import (
 	"unicode"
 
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
@@ -53,7 +52,7 @@ func (m *mapper) others() []ast.Assign {
 }
 
 // refusal says why nothing is made for a key of JSON.
-func refusal(c bind.Column) string {
+func refusal(c names.Column) string {
 	if known, ok := errors.AsType[*diag.Error](checkName(diag.Span{}, "a key", c.Name, nil)); ok && c.Keyed {
 		return known.Msg
 	}
@@ -69,12 +68,12 @@ func (m *mapper) quoted(name string) ast.Name {
 func (m *mapper) cleared(column ast.Name) (out []ast.Assign) {
 	name := ast.Dotted(column.Parts)
 	for _, field := range m.fields() {
-		own := func(c bind.Column) bool { return c.Name == field }
+		own := func(c names.Column) bool { return c.Name == field }
 		if strings.HasPrefix(field, name+".") && !slices.ContainsFunc(m.columns, own) {
 			out = append(out, ast.Assign{Name: m.quoted(field), X: &column})
 		}
 	}
-	below := func(c bind.Column) bool { return strings.HasPrefix(c.Name, name+".") }
+	below := func(c names.Column) bool { return strings.HasPrefix(c.Name, name+".") }
 	if len(out) == 0 && !slices.ContainsFunc(m.columns, below) {
 		m.leaveOutEmpty(name)
 	}

@@ -32,10 +32,6 @@ type UpdatePlan struct {
 type RowSet struct {
 	Attr schema.Attribute // ID 0: it is among NewAttrs
 	Item int
-	// Adds says that the item is added to the attribute, which a null leaves as it is.
-	//
-	// Deprecated: It is never set; see Increments.
-	Adds bool
 	// Increments says that the item is a sum with the old value. The next item is then as for KeyedSet.Adds.
 	Increments bool
 }

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
@@ -172,10 +171,10 @@ func (m *mapper) withAddress(assigns []ast.Assign) []ast.Assign {
 func (m *mapper) assignSought() error {
 	field := m.stmt.ContactField()
 	named := func(name string) int {
-		if i := slices.IndexFunc(m.columns, func(c bind.Column) bool { return c.Name == name }); i >= 0 {
+		if i := slices.IndexFunc(m.columns, func(c names.Column) bool { return c.Name == name }); i >= 0 {
 			return i
 		}
-		return slices.IndexFunc(m.columns, func(c bind.Column) bool { return strings.EqualFold(c.Name, name) })
+		return slices.IndexFunc(m.columns, func(c names.Column) bool { return strings.EqualFold(c.Name, name) })
 	}
 	name := m.out.By
 	if name == "id" { // a column of that name is the event's or the object's own

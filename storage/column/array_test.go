@@ -107,17 +107,16 @@ func TestArrayIsAView(t *testing.T) {
 		f.c.SetInt(i, int64(1000+i))
 	}
 	f.c.SetNull(3)
-	a, err := f.c.Array()
-	if err != nil || a.Len() != 100 || a.NullN() != 1 || !a.IsNull(3) || a.ValueStr(9) != "9" {
-		t.Fatalf("%v %v", a, err)
+	a := f.c.Data()
+	if a.Len() != 100 || a.NullN() != 1 {
+		t.Fatalf("%d rows with %d nulls, want 100 with 1", a.Len(), a.NullN())
 	}
-	values := &a.Data().Buffers()[1].Bytes()[0]
+	values := &a.Buffers()[1].Bytes()[0]
 	if values != &f.c.U8()[0] || uintptr(unsafe.Pointer(values))%slab.Align != 0 {
 		t.Errorf("the array's values are at %p, the chunk's at %p", values, &f.c.U8()[0])
 	}
-	var h ArrayHolder
-	if n := testing.AllocsPerRun(10, func() { f.c.ArrayInto(&h) }); n != 0 {
-		t.Errorf("ArrayInto allocates %v times", n)
+	if n := testing.AllocsPerRun(10, func() { f.c.Data() }); n != 0 {
+		t.Errorf("Data allocates %v times", n)
 	}
 }
 

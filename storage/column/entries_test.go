@@ -41,13 +41,12 @@ func TestTextsOfAllLengths(t *testing.T) {
 	if err := d.End(); err != nil {
 		t.Fatal(err)
 	}
-	prints := back.Fingerprints()
 	for i, text := range texts {
 		if back.Null(i) != (i%7 == 3) {
 			t.Fatalf("row %d: null %v", i, back.Null(i))
 		}
-		if !back.Null(i) && (string(back.Text(i)) != text || prints[i] != Fingerprint([]byte(text)) || back.Prints()[i] != Print([]byte(text))) {
-			t.Fatalf("row %d: %q, fingerprint %d, of %q", i, back.Text(i), prints[i], text)
+		if !back.Null(i) && (string(back.Text(i)) != text || back.Prints()[i] != Print([]byte(text))) {
+			t.Fatalf("row %d: %q, print %d, of %q", i, back.Text(i), back.Prints()[i], text)
 		}
 	}
 	if back.heap.live != c.heap.live || len(back.heap.pages) > len(c.heap.pages)+1 {

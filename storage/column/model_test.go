@@ -150,7 +150,7 @@ func checkScattered(c *Chunk, model []cell) error {
 	rows = append(rows, 2<<16)
 	var values [64]int64
 	var wantNull, wantEntries uint64
-	null, entries := IntsAt([]*Chunk{nil, c}, rows, wanted, &values)
+	null, entries := GatherInts([]AttrChunk{DenseChunk(nil), DenseChunk(c)}, rows, wanted, &values)
 	for k, row := range rows {
 		switch i := int(row) - 1<<16; {
 		case uint64(wanted)>>k&1 == 0:
@@ -159,11 +159,11 @@ func checkScattered(c *Chunk, model []cell) error {
 		case c.Enc() == Plain || c.Enc() == Sets:
 			wantEntries |= 1 << k
 		case values[k] != c.Int(i):
-			return fmt.Errorf("IntsAt: row %d has %d, want %d", i, values[k], c.Int(i))
+			return fmt.Errorf("GatherInts: row %d has %d, want %d", i, values[k], c.Int(i))
 		}
 	}
 	if null != wantNull || entries != wantEntries {
-		return fmt.Errorf("IntsAt: null %x and entries %x, want %x and %x", null, entries, wantNull, wantEntries)
+		return fmt.Errorf("GatherInts: null %x and entries %x, want %x and %x", null, entries, wantNull, wantEntries)
 	}
 	return nil
 }

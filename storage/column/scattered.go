@@ -12,28 +12,6 @@ func CellAt(chunks []AttrChunk, row uint32) (c *Chunk, place int) {
 	return nil, 0
 }
 
-// At returns the chunk that has a row, and the row's place in it; nil if the row lies beyond the values.
-//
-// Deprecated: use CellAt, which needs no dense chunks.
-func At(chunks []*Chunk, row uint32) (*Chunk, int) {
-	k, i := int(row>>16), int(row&0xffff)
-	if k < len(chunks) && chunks[k] != nil && i < chunks[k].n {
-		return chunks[k], i
-	}
-	return nil, 0
-}
-
-// IntsAt is GatherInts of dense chunks.
-//
-// Deprecated: use GatherInts.
-func IntsAt(chunks []*Chunk, rows []uint32, wanted uint64, values *[64]int64) (null, entries uint64) {
-	dense := make([]AttrChunk, len(chunks))
-	for k, c := range chunks {
-		dense[k] = DenseChunk(c)
-	}
-	return GatherInts(dense, rows, wanted, values)
-}
-
 // GatherInts sets values[k] to Int of rows[k] for each bit k of wanted. It returns the bits of the rows that are null, and of the others
 // that have a plain text or a set, which it brings from memory instead: their values mean nothing.
 func GatherInts(chunks []AttrChunk, rows []uint32, wanted uint64, values *[64]int64) (null, entries uint64) {

@@ -16,25 +16,6 @@ func Print(text []byte) uint8 { return uint8(xxh3.Hash(text)) }
 // Prints returns the Print of each row of a Plain chunk; those of null rows are 0 and mean nothing.
 func (c *Chunk) Prints() []uint8 { return c.prints[:c.n] }
 
-// Fingerprint returns 16 bits of a text's hash.
-//
-// Deprecated: chunks keep a Print.
-func Fingerprint(text []byte) uint16 { return uint16(xxh3.Hash(text)) }
-
-// Fingerprints computes the Fingerprint of each row of a Plain chunk; those of null rows are 0 and mean nothing.
-//
-// Deprecated: use Prints, which are stored.
-func (c *Chunk) Fingerprints() []uint16 {
-	out := make([]uint16, c.n)
-	var buf TextBuffer
-	for i := range out {
-		if !c.Null(i) {
-			out[i] = Fingerprint(c.TextIn(&buf, i))
-		}
-	}
-	return out
-}
-
 // Code returns the dictionary code of row i of a TEXT chunk that is not Plain.
 func (c *Chunk) Code(i int) uint32 {
 	if c.enc == Const {

@@ -364,10 +364,10 @@ func testAccumulate(t *testing.T) {
 		testCount(t, "8", rows, sel, Count8, Count8Sel)
 		testCount(t, "16", rows, sel, Count16, Count16Sel)
 		testCount(t, "32", rows, sel, Count32, Count32Sel)
-		testSum(t, rng, rows, sel, Sum8[int64], Sum8Sel[int64], Min8Sel, Max8Sel)
-		testSum(t, rng, rows, sel, Sum16[int64], Sum16Sel[int64], Min16Sel, Max16Sel)
-		testSum(t, rng, rows, sel, Sum32[int64], Sum32Sel[int64], Min32Sel, Max32Sel)
-		testSum(t, rng, rows, sel, Sum64[int64], Sum64Sel[int64], Min64Sel, Max64Sel)
+		testSum(t, rng, rows, sel, Sum8[int64], Sum8Sel[int64])
+		testSum(t, rng, rows, sel, Sum16[int64], Sum16Sel[int64])
+		testSum(t, rng, rows, sel, Sum32[int64], Sum32Sel[int64])
+		testSum(t, rng, rows, sel, Sum64[int64], Sum64Sel[int64])
 		testNarrowSum(t, rng, rows, sel)
 		testRowBits(t, rng, rows, sel)
 	}
@@ -392,30 +392,22 @@ func testCount[T value](t *testing.T, name string, rows []uint16, sel []uint64, 
 }
 
 func testSum[T uint8 | uint16 | uint32 | uint64](t *testing.T, rng *rand.Rand, rows []uint16, sel []uint64,
-	sum func(*[Rows]int64, []uint16, []T, int64), some, lowest, highest func(*[Rows]int64, []uint16, []T, int64, []uint64)) {
+	sum func(*[Rows]int64, []uint16, []T, int64), some func(*[Rows]int64, []uint16, []T, int64, []uint64)) {
 	t.Helper()
 	x := make([]T, len(rows))
 	for i := range x {
 		x[i] = T(rng.Uint64() >> 24)
 	}
 	base := rng.Int64N(2000) - 1000
-	type accs struct{ sum, low, high [Rows]int64 }
-	got, want := new(accs), new(accs)
-	for i := range Rows {
-		got.low[i], want.low[i] = math.MaxInt64, math.MaxInt64
-		got.high[i], want.high[i] = math.MinInt64, math.MinInt64
-	}
-	sum(&got.sum, rows, x, base)
-	some(&got.sum, rows, x, base, sel)
-	SumConst(&got.sum, rows, -5, sel)
-	lowest(&got.low, rows, x, base, sel)
-	highest(&got.high, rows, x, base, sel)
+	got, want := new([Rows]int64), new([Rows]int64)
+	sum(got, rows, x, base)
+	some(got, rows, x, base, sel)
+	SumConst(got, rows, -5, sel)
 	for i, r := range rows {
 		v := base + int64(x[i])
-		want.sum[r] += v
+		want[r] += v
 		if selected(sel, i) {
-			want.sum[r] += v - 5
-			want.low[r], want.high[r] = min(want.low[r], v), max(want.high[r], v)
+			want[r] += v - 5
 		}
 	}
 	if *got != *want {
@@ -472,17 +464,16 @@ func testRowBits(t *testing.T, rng *rand.Rand, rows []uint16, sel []uint64) {
 }
 
 func TestGather(t *testing.T) {
-	src8, src64, srcF := make([]uint8, Rows), make([]uint64, Rows), make([]float64, Rows)
+	src8, src64 := make([]uint8, Rows), make([]uint64, Rows)
 	for i := range Rows {
-		src8[i], src64[i], srcF[i] = uint8(i*7), uint64(i)*12345, float64(i)/3
+		src8[i], src64[i] = uint8(i*7), uint64(i)*12345
 	}
 	rows := []uint16{0, 65535, 7, 7, 256}
-	d8, d64, dF := make([]uint8, 5), make([]uint64, 5), make([]float64, 5)
+	d8, d64 := make([]uint8, 5), make([]uint64, 5)
 	Gather8(d8, src8, rows)
 	Gather64(d64, src64, rows)
-	GatherF64(dF, srcF, rows)
 	for i, r := range rows {
-		if d8[i] != src8[r] || d64[i] != src64[r] || dF[i] != srcF[r] {
+		if d8[i] != src8[r] || d64[i] != src64[r] {
 			t.Fatalf("row %d differs", r)
 		}
 	}

@@ -93,26 +93,6 @@ func Sum8Sel[T Total](acc *[Rows]T, rows []uint16, x []uint8, base T, sel []uint
 	}
 }
 
-// Min8Sel lowers the minimum of row rows[i] to base + x[i] for the events whose bit of sel is set.
-func Min8Sel(acc *[Rows]int64, rows []uint16, x []uint8, base int64, sel []uint64) {
-	for k, w := range sel[:Words(len(rows))] {
-		for ; w != 0; w &= w - 1 {
-			i := k<<6 + bits.TrailingZeros64(w)
-			acc[rows[i]] = min(acc[rows[i]], base+int64(x[i]))
-		}
-	}
-}
-
-// Max8Sel raises the maximum of row rows[i] to base + x[i] for the events whose bit of sel is set.
-func Max8Sel(acc *[Rows]int64, rows []uint16, x []uint8, base int64, sel []uint64) {
-	for k, w := range sel[:Words(len(rows))] {
-		for ; w != 0; w &= w - 1 {
-			i := k<<6 + bits.TrailingZeros64(w)
-			acc[rows[i]] = max(acc[rows[i]], base+int64(x[i]))
-		}
-	}
-}
-
 // Gather8 sets dst[i] = src[rows[i]].
 func Gather8(dst, src []uint8, rows []uint16) {
 	dst = dst[:len(rows)]
@@ -196,26 +176,6 @@ func Sum16Sel[T Total](acc *[Rows]T, rows []uint16, x []uint16, base T, sel []ui
 		for ; w != 0; w &= w - 1 {
 			i := k<<6 + bits.TrailingZeros64(w)
 			acc[rows[i]] += base + T(x[i])
-		}
-	}
-}
-
-// Min16Sel lowers the minimum of row rows[i] to base + x[i] for the events whose bit of sel is set.
-func Min16Sel(acc *[Rows]int64, rows []uint16, x []uint16, base int64, sel []uint64) {
-	for k, w := range sel[:Words(len(rows))] {
-		for ; w != 0; w &= w - 1 {
-			i := k<<6 + bits.TrailingZeros64(w)
-			acc[rows[i]] = min(acc[rows[i]], base+int64(x[i]))
-		}
-	}
-}
-
-// Max16Sel raises the maximum of row rows[i] to base + x[i] for the events whose bit of sel is set.
-func Max16Sel(acc *[Rows]int64, rows []uint16, x []uint16, base int64, sel []uint64) {
-	for k, w := range sel[:Words(len(rows))] {
-		for ; w != 0; w &= w - 1 {
-			i := k<<6 + bits.TrailingZeros64(w)
-			acc[rows[i]] = max(acc[rows[i]], base+int64(x[i]))
 		}
 	}
 }
@@ -307,26 +267,6 @@ func Sum32Sel[T Total](acc *[Rows]T, rows []uint16, x []uint32, base T, sel []ui
 	}
 }
 
-// Min32Sel lowers the minimum of row rows[i] to base + x[i] for the events whose bit of sel is set.
-func Min32Sel(acc *[Rows]int64, rows []uint16, x []uint32, base int64, sel []uint64) {
-	for k, w := range sel[:Words(len(rows))] {
-		for ; w != 0; w &= w - 1 {
-			i := k<<6 + bits.TrailingZeros64(w)
-			acc[rows[i]] = min(acc[rows[i]], base+int64(x[i]))
-		}
-	}
-}
-
-// Max32Sel raises the maximum of row rows[i] to base + x[i] for the events whose bit of sel is set.
-func Max32Sel(acc *[Rows]int64, rows []uint16, x []uint32, base int64, sel []uint64) {
-	for k, w := range sel[:Words(len(rows))] {
-		for ; w != 0; w &= w - 1 {
-			i := k<<6 + bits.TrailingZeros64(w)
-			acc[rows[i]] = max(acc[rows[i]], base+int64(x[i]))
-		}
-	}
-}
-
 // Gather32 sets dst[i] = src[rows[i]].
 func Gather32(dst, src []uint32, rows []uint16) {
 	dst = dst[:len(rows)]
@@ -374,26 +314,6 @@ func Sum64Sel[T Total](acc *[Rows]T, rows []uint16, x []uint64, base T, sel []ui
 	}
 }
 
-// Min64Sel lowers the minimum of row rows[i] to base + x[i] for the events whose bit of sel is set.
-func Min64Sel(acc *[Rows]int64, rows []uint16, x []uint64, base int64, sel []uint64) {
-	for k, w := range sel[:Words(len(rows))] {
-		for ; w != 0; w &= w - 1 {
-			i := k<<6 + bits.TrailingZeros64(w)
-			acc[rows[i]] = min(acc[rows[i]], base+int64(x[i]))
-		}
-	}
-}
-
-// Max64Sel raises the maximum of row rows[i] to base + x[i] for the events whose bit of sel is set.
-func Max64Sel(acc *[Rows]int64, rows []uint16, x []uint64, base int64, sel []uint64) {
-	for k, w := range sel[:Words(len(rows))] {
-		for ; w != 0; w &= w - 1 {
-			i := k<<6 + bits.TrailingZeros64(w)
-			acc[rows[i]] = max(acc[rows[i]], base+int64(x[i]))
-		}
-	}
-}
-
 // Gather64 sets dst[i] = src[rows[i]].
 func Gather64(dst, src []uint64, rows []uint16) {
 	dst = dst[:len(rows)]
@@ -409,14 +329,6 @@ func SumConst[T Total](acc *[Rows]T, rows []uint16, v T, sel []uint64) {
 		for ; w != 0; w &= w - 1 {
 			acc[rows[k<<6+bits.TrailingZeros64(w)]] += v
 		}
-	}
-}
-
-// GatherF64 sets dst[i] = src[rows[i]].
-func GatherF64(dst, src []float64, rows []uint16) {
-	dst = dst[:len(rows)]
-	for i, r := range rows {
-		dst[i] = src[r]
 	}
 }
 

@@ -295,13 +295,6 @@ func checkBlock(t testing.TB, where string, b Block, e *schema.EventType, want [
 	if b.MinTime() != want[0].ms || b.MaxTime() != want[len(want)-1].ms {
 		t.Fatalf("%s: bounds %d %d, want %d %d", where, b.MinTime(), b.MaxTime(), want[0].ms, want[len(want)-1].ms)
 	}
-	var h column.ArrayHolder
-	if rows := array.NewUint16Data(b.RowsArray(&h)).Uint16Values(); !slices.Equal(rows, b.Rows()) {
-		t.Fatalf("%s: the array of rows is %v, want %v", where, rows, b.Rows())
-	}
-	if times := array.NewUint16Data(b.TArray(&h)).Uint16Values(); !slices.Equal(times, b.T()) {
-		t.Fatalf("%s: the array of times is %v, want %v", where, times, b.T())
-	}
 	cols := make([]*column.Chunk, len(e.Props))
 	for i, p := range e.Props {
 		cols[i] = b.Prop(p.ID)

@@ -19,6 +19,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
@@ -296,7 +297,7 @@ func (f *columnReader) writeAll(b *tabular.Batch) error {
 
 // bind compiles the mapper for the chosen column or the statement's expression.
 func (f *columnReader) bind(b *tabular.Batch) error {
-	cols := make([]bind.Column, len(b.Columns))
+	cols := make([]names.Column, len(b.Columns))
 	names := make([]string, len(b.Columns))
 	for i := range b.Columns {
 		cols[i] = ingest.FileColumn(&b.Columns[i])

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -189,9 +190,9 @@ func (m *mapping) deleteContacts(ctx context.Context, rows []row) (change.Part, 
 func (m *mapping) clearAttributes(ids []string, deletions change.Messages) (change.Part, error) {
 	// Plan the mapping for a row with all columns of the upstream table, to learn which attributes it sets.
 	keys := slices.Compact(slices.Sorted(slices.Values(slices.Concat(keysOf(m.spec.stmt), m.block.Columns))))
-	columns := make([]bind.Column, len(keys))
+	columns := make([]names.Column, len(keys))
 	for i, key := range keys {
-		columns[i] = bind.Column{Name: key, Text: true, Keyed: true, Empty: true}
+		columns[i] = names.Column{Name: key, Text: true, Keyed: true, Empty: true}
 	}
 	p, err := write.Outline(m.spec.stmt, columns, m.sch, m.bindOptions(m.sch))
 	if err != nil {

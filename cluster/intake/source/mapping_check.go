@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -65,9 +66,9 @@ func checkMapping(stmt *ast.CopyFrom, sch *schema.Schema, opt bind.Options) erro
 			}
 		}
 	}
-	columns := make([]bind.Column, len(keys))
+	columns := make([]names.Column, len(keys))
 	for i, key := range keys {
-		columns[i] = bind.Column{Name: key, Text: true, Keyed: true}
+		columns[i] = names.Column{Name: key, Text: true, Keyed: true}
 	}
 	opt.Params = nil
 	_, err := write.Outline(stmt, columns, sch, opt)

@@ -73,9 +73,6 @@ func (r *Row) Index() int { return r.i }
 // Contact returns where the row's contact is.
 func (r *Row) Contact() (chunk, row int) { return r.chunk, r.row }
 
-// AppendID appends the id of the row's contact.
-func (r *Row) AppendID(dst []byte) []byte { return r.w.view.AppendID(dst, rowNumber(r.chunk, r.row)) }
-
 // Column returns the chunk that has the row's own value at Index; nil if all are null. It is valid until another property
 // is asked for.
 func (r *Row) Column(col *Column) *column.Chunk {

@@ -12,28 +12,18 @@ const (
 
 // Sort is slices.SortFunc until done is closed. It returns false if it has stopped, and s is then in no order.
 func Sort[E any](done <-chan struct{}, s []E, compare func(a, b E) int) bool {
-	return sortWith(slices.SortFunc[[]E], done, s, compare)
-}
-
-// SortStable is Sort that keeps the order of equal elements.
-func SortStable[E any](done <-chan struct{}, s []E, compare func(a, b E) int) bool {
-	return sortWith(slices.SortStableFunc[[]E], done, s, compare)
-}
-
-// sortWith calls all elements equal once done is closed. Both sorts end in linear time then.
-func sortWith[E any](sort func([]E, func(a, b E) int), done <-chan struct{}, s []E, compare func(a, b E) int) bool {
 	if len(s) < short || done == nil {
-		sort(s, compare)
+		slices.SortFunc(s, compare)
 		return true
 	}
 	comparisons, stopped := uint(0), false
-	sort(s, func(a, b E) int {
+	slices.SortFunc(s, func(a, b E) int {
 		comparisons++
 		if comparisons%comparisonsPerCheck == 0 {
 			stopped = isClosed(done)
 		}
 		if stopped {
-			return 0
+			return 0 // with all elements equal, the sort ends in linear time
 		}
 		return compare(a, b)
 	})

@@ -83,9 +83,6 @@ func (s *FloatSum) carry() {
 	s.pending = 1
 }
 
-// Empty says whether no term was added.
-func (s *FloatSum) Empty() bool { return !s.nonEmpty }
-
 // Float64 returns the sum as the nearest FLOAT, ties to even. It is ErrOverflow if finite terms sum up
 // to more than a FLOAT holds and ErrNaN if both infinities were added.
 func (s *FloatSum) Float64() (float64, error) {
