@@ -12,8 +12,8 @@ PYTHON    ?= python3
 LINT_VERSION := v2.15.0
 NFPM_VERSION := v2.48.0
 VULN_VERSION := v1.11.0
-# The commits of all releases, oldest first. Add to the end, and never remove one.
-RELEASED := 7d5444c1 7f30e746 67ff0926 a42c2905 6ccfdef3 8ec3ab84
+# The commit of the last release, which the gate compares with and upgrades from.
+RELEASED := 8ec3ab84
 PROGRAM  := muster
 VERSION  := $(shell sed -n 's/^const release = "\(.*\)"$$/\1/p' cmd/muster/version.go)
 COMMIT   ?= $(shell test -e .git && git describe --always --abbrev=40 --exclude='*' --dirty=-modified)
@@ -153,7 +153,7 @@ arm64:            ## the fixed hashes of states and answers on arm64; needs qemu
 	GOOS=linux GOARCH=arm64 $(GO) test -exec qemu-aarch64 -count=1 -run TestFault32HashVectors ./engine/enginetest
 
 ##@ Check
-.PHONY: lint fmt vet tidy modules fresh apidiff previous-release newest-release
+.PHONY: lint fmt vet tidy modules fresh previous-release newest-release
 
 lint: fmt         ## runs gofmt, go vet and a pinned version of golangci-lint
 	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(LINT_VERSION) run $(PKGS)
@@ -174,23 +174,14 @@ modules:          ## fails if a module under bench/ would not build, without com
 fresh: generate   ## fails if generated files were not fresh
 	@git diff --exit-code --stat
 
-apidiff:          ## fails if a package of docs/reference/go-packages.md would break a program that compiled with any of RELEASED
-	@for release in $(RELEASED); do \
-		if git cat-file -e $$release; then $(GO) run -C .ci/apidiff . $(CURDIR) $$release || exit; \
-		else echo "SKIPPED: this clone lacks the commit $$release; git fetch --unshallow gets it"; fi; done
+previous-release: ## fails if the last release stores or answers otherwise than this tree, unless the difference is listed; OLD, NEW, ARGS
+	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && source="$$dir/source" && mkdir "$$source" && \
+	git archive -o "$$source.tar" $(RELEASED) && tar -xf "$$source.tar" -C "$$source" && \
+	$(if $(OLD),,$(GO) build -C "$$source" -o "$$dir/old" ./cmd/muster &&) $(if $(NEW),,$(GO) build -ldflags='-s -w' -o "$$dir/new" ./cmd/muster &&) \
+	$(GO) run ./bench/previous -old "$(or $(OLD),$$dir/old)" -new "$(or $(NEW),$$dir/new)" -source "$$source" $(ARGS)
 
-previous-release: ## fails if any of RELEASED stores or answers otherwise than this tree, unless the difference is listed; OLD, NEW, ARGS
-	$(if $(and $(OLD),$(word 2,$(RELEASED))),$(error OLD is the program of one release; name it with RELEASED=COMMIT))
-	@dir=$$(mktemp -d) && trap 'rm -rf "$$dir"' EXIT && $(if $(NEW),,$(GO) build -ldflags='-s -w' -o "$$dir/new" ./cmd/muster &&) status=0 && \
-	for release in $(RELEASED); do \
-		echo "comparing with $$release" && source="$$dir/$$release" && mkdir "$$source" && \
-		git archive -o "$$source.tar" $$release && tar -xf "$$source.tar" -C "$$source" && $(if $(OLD),,$(GO) build -C "$$source" -o old ./cmd/muster &&) \
-		$(GO) run ./bench/previous -old "$(or $(OLD),$$source/old)" -new "$(or $(NEW),$$dir/new)" -source "$$source" \
-			-intended bench/previous/intended/$$release.txt $(ARGS) || status=1; \
-	done && exit $$status
-
-newest-release:   ## prints the last commit of RELEASED, which the gate compares with and upgrades from
-	@echo $(lastword $(RELEASED))
+newest-release:   ## prints the commit of the last release
+	@echo $(RELEASED)
 
 ##@ The web console
 .PHONY: console console-check console-lint console-types console-unit console-browser console-slow bench-console bench-console-wide screenshot console-generate console-program

@@ -56,14 +56,12 @@ const (
 	kindCorrects = "Corrects: " // the wrong result of the release follows
 	kindAdds     = "Adds: "     // a field, a note or a statement that was refused; nothing of the release is lost
 	kindOpen     = "Open: "     // the release was right, and the fault is not mended yet
-	// kindSuperseded is for a break that a later release has made. No tree can agree with both, and the later one counts.
-	kindSuperseded = "Superseded: "
 )
 
 // checkReason refuses a reason that cannot justify some aspects.
 func checkReason(reason string, aspects []string) error {
 	switch {
-	case strings.HasPrefix(reason, kindCorrects), strings.HasPrefix(reason, kindOpen), strings.HasPrefix(reason, kindSuperseded):
+	case strings.HasPrefix(reason, kindCorrects), strings.HasPrefix(reason, kindOpen):
 		return nil
 	case !strings.HasPrefix(reason, kindAdds):
 		return fmt.Errorf("begin its reason with %q and the release's wrong result, or with %q or %q", kindCorrects, kindAdds, kindOpen)

@@ -101,17 +101,17 @@ func lookupScenarios() (all []scenario) {
 			setUp(keyProperties[kind] + "; CREATE LOOKUP product (stock INT) KEY sku"),
 			script(shopBase, "COPY product FROM 'products.csv'; COPY buy FROM 'buys.csv'"),
 		}
-		add := func(name, keyword string, steps ...step) {
-			all = append(all, scenario{name: "lookup/" + kind + "/" + name, keyword: keyword, files: files, steps: slices.Concat(filled, steps)})
+		add := func(name string, steps ...step) {
+			all = append(all, scenario{name: "lookup/" + kind + "/" + name, files: files, steps: slices.Concat(filled, steps)})
 		}
-		add("queries", "", queries...)
-		add("paging", "", pagingLoop("constant", pageOverHTTP), pagingLoop("parameter", pageOverPostgres))
-		add("unrelated-event", "", statement(shopBase, "TRACK viewed FOR 'c1' AT '"+dayText(0)+"' (sku = '9')"), statement(shopBase, "SELECT max(sku) FROM product"))
+		add("queries", queries...)
+		add("paging", pagingLoop("constant", pageOverHTTP), pagingLoop("parameter", pageOverPostgres))
+		add("unrelated-event", statement(shopBase, "TRACK viewed FOR 'c1' AT '"+dayText(0)+"' (sku = '9')"), statement(shopBase, "SELECT max(sku) FROM product"))
 		for _, name := range slices.Sorted(maps.Keys(lookupChanges)) {
-			add(name, "", script(shopBase, lookupChanges[name]))
+			add(name, script(shopBase, lookupChanges[name]))
 		}
 		for _, name := range slices.Sorted(maps.Keys(lookupWrites)) {
-			add(name, "INSERT", writeInDialect(lookupWrites[name]))
+			add(name, writeInDialect(lookupWrites[name]))
 		}
 	}
 	return all

@@ -39,23 +39,23 @@ func cart(contact, sku string, price int) string {
 }
 
 func triggerScenarios() (all []scenario) {
-	add := func(name, keyword, definitions string, steps ...step) {
-		all = append(all, scenario{name: "trigger/" + name, keyword: keyword, posts: true, steps: append([]step{setUp(subscribers + definitions)}, steps...)})
+	add := func(name, definitions string, steps ...step) {
+		all = append(all, scenario{name: "trigger/" + name, posts: true, steps: append([]step{setUp(subscribers + definitions)}, steps...)})
 	}
-	add("segment", "", "CREATE TRIGGER t ON SEGMENT vips"+toReceiver+" WITH (fields = (email, sum(cart.price) AS total))",
+	add("segment", "CREATE TRIGGER t ON SEGMENT vips"+toReceiver+" WITH (fields = (email, sum(cart.price) AS total))",
 		sends(4, cart("a", "hat", 5)+"UPDATE contacts SET vip = TRUE WHERE ok"),
 		sends(5, "UPSERT CONTACT 'a' SET vip = TRUE; UPSERT CONTACT 'a' SET vip = FALSE"),
 		sends(6, "DELETE CONTACT 'b'"),
 		sends(8, "RESUME TRIGGER t FROM START"))
-	add("once", "", "CREATE TRIGGER t ON SEGMENT vips ENTERED"+toReceiver+" WITH (once = TRUE)",
+	add("once", "CREATE TRIGGER t ON SEGMENT vips ENTERED"+toReceiver+" WITH (once = TRUE)",
 		sends(1, "UPSERT CONTACT 'a' SET vip = TRUE"),
 		sends(2, "UPSERT CONTACT 'a' SET vip = FALSE; UPSERT CONTACT 'a' SET vip = TRUE; UPSERT CONTACT 'b' SET vip = TRUE"))
-	add("event", "", "CREATE LOOKUP product (name TEXT) KEY sku; UPSERT LOOKUP product 'hat' (name = 'Hat');"+
+	add("event", "CREATE LOOKUP product (name TEXT) KEY sku; UPSERT LOOKUP product 'hat' (name = 'Hat');"+
 		"CREATE TRIGGER t ON EVENT cart AS e WHERE e.price > 3"+toReceiver+" WITH (fields = (email, e.price AS price, product[e.sku].name AS name))",
 		sends(2, cart("a", "pin", 1)+cart("a", "hat", 5)+cart("b", "cap", 7)))
-	add("flow", "CHANNEL", mailChannel+"CREATE TRIGGER t ON SEGMENT vips ENTERED WITH (channel = mail) THEN AFTER 1s",
+	add("flow", mailChannel+"CREATE TRIGGER t ON SEGMENT vips ENTERED WITH (channel = mail) THEN AFTER 1s",
 		sends(4, "UNSUBSCRIBE CONTACT 'a' FROM mail; UPDATE contacts SET vip = TRUE WHERE TRUE"))
-	add("campaign", "CAMPAIGN", mailChannel+"CREATE CAMPAIGN one FOR TRUE WITH (channel = mail, fields = (email)); CREATE CAMPAIGN two FOR id != 'twin' WITH (channel = mail)",
+	add("campaign", mailChannel+"CREATE CAMPAIGN one FOR TRUE WITH (channel = mail, fields = (email)); CREATE CAMPAIGN two FOR id != 'twin' WITH (channel = mail)",
 		sends(2, "UNSUBSCRIBE CONTACT 'twin' FROM mail; SEND CAMPAIGN one"),
 		sends(5, "SUBSCRIBE CONTACT 'a' TO mail; SEND CAMPAIGN two"))
 	return all
@@ -69,7 +69,7 @@ func channelScenarios() (all []scenario) {
 			steps = append(steps, change, statement(shopBase, "SELECT id, email FROM contacts WHERE REACHABLE BY mail ORDER BY id"))
 		}
 		files := map[string]string{"no.csv": "email\nB@example.com\nlater@example.com\n"}
-		all = append(all, scenario{name: "channel/" + name, keyword: "CHANNEL", posts: true, files: files, steps: steps})
+		all = append(all, scenario{name: "channel/" + name, posts: true, files: files, steps: steps})
 	}
 	do := func(text string) step { return script(shopBase, text) }
 	post := func(record object) step {

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -33,7 +32,7 @@ func main() {
 	flag.StringVar(&cfg.programs[0], "old", "", "the released program")
 	flag.StringVar(&cfg.programs[1], "new", "", "the program to compare with it")
 	flag.StringVar(&cfg.source, "source", "", "a folder with the release's source, for its examples")
-	flag.StringVar(&cfg.intended, "intended", "", "the file of intended differences; if it does not exist, there are none")
+	flag.StringVar(&cfg.intended, "intended", "bench/previous/intended.txt", "the file of intended differences")
 	flag.StringVar(&cfg.only, "run", "", "a regular expression for the scenarios to run")
 	flag.Uint64Var(&cfg.seed, "seed", 1, "the seed of the rows and messages")
 	flag.BoolVar(&cfg.verbose, "v", false, "also show intended differences in full, steps that both programs refuse, and skipped examples")
@@ -55,7 +54,7 @@ func run(cfg config) (err error) {
 		}
 	}
 	text, err := os.ReadFile(cfg.intended)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err != nil {
 		return err
 	}
 	intents, err := parseIntents(string(text))
@@ -82,8 +81,6 @@ func run(cfg config) (err error) {
 	return broken
 }
 
-const grammarFile = "docs/reference/grammar.ebnf"
-
 // ownScenarios returns all but the examples.
 func ownScenarios(seed uint64) []scenario {
 	return slices.Concat(
@@ -101,13 +98,7 @@ func chooseScenarios(cfg config) ([]scenario, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", cfg.source, err)
 	}
-	grammar, err := os.ReadFile(filepath.Join(cfg.source, grammarFile))
-	if err != nil {
-		return nil, err
-	}
-	all := slices.DeleteFunc(append(ownScenarios(cfg.seed), examples...), func(s scenario) bool {
-		return !only.MatchString(s.name) || s.isTooNewFor(string(grammar))
-	})
+	all := slices.DeleteFunc(append(ownScenarios(cfg.seed), examples...), func(s scenario) bool { return !only.MatchString(s.name) })
 	if len(all) == 0 {
 		return nil, fmt.Errorf("no scenario matches %q", cfg.only)
 	}

@@ -10,7 +10,6 @@ import (
 // nightlyJob runs one statement on the export of each night.
 type nightlyJob struct {
 	name    string
-	keyword string // see scenario
 	columns string // beside orderColumns
 	// export changes the orders of the last days. It may be nil.
 	export func(recent table, night int) table
@@ -25,7 +24,7 @@ const (
 
 var nightlyJobs = []nightlyJob{
 	{name: "label-and-range", export: withoutCancelled, load: load{list: batchLabel, option: replacesExport}},
-	{name: "label-and-key", keyword: "rows", export: shippedNextDay, load: load{list: batchLabel, option: "rows = 'corrected', key = (order_no)"}},
+	{name: "label-and-key", export: shippedNextDay, load: load{list: batchLabel, option: "rows = 'corrected', key = (order_no)"}},
 	{name: "label-alone", load: load{list: batchLabel}},
 	{name: "undated-label", export: withoutCancelled, load: load{list: "(*, batch = 'night-$NIGHT.csv')", option: replacesExport}},
 	{name: "status", export: shippedNextDay},
@@ -74,7 +73,6 @@ func nightlyScenarios(seed uint64) (all []scenario) {
 		placed[len(placed)/2]["currency"] = "USD"
 		for _, job := range nightlyJobs {
 			s := byEachWay(fmt.Sprintf("nightly/%s/%d", job.name, perDay), orderSchema, job.loads(placed), uploadWay)[0]
-			s.keyword = job.keyword
 			all = append(all, s)
 		}
 	}

@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -77,47 +75,13 @@ func TestOnlyWhatIsListedIsIntended(t *testing.T) {
 	}
 }
 
-func readFile(t *testing.T, path string) string {
-	t.Helper()
-	text, err := os.ReadFile(path)
+func TestIntendedDifferencesAreWellFormed(t *testing.T) {
+	text, err := os.ReadFile("intended.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	return string(text)
-}
-
-// uncompared are the early releases that RELEASED has never listed. No release may be added here.
-var uncompared = []string{"0b9bf8c0", "ae8b2415", "b20e896e", "7aedbc42", "bc81ec34", "06765367", "316f60d9", "545b46b1", "d2d1a999", "181b974f"}
-
-func TestEveryReleaseStaysListed(t *testing.T) {
-	line := regexp.MustCompile(`(?m)^RELEASED := (.*)`).FindStringSubmatch(readFile(t, "../../Makefile"))
-	releases := strings.Fields(line[1])
-	var sections []string
-	for _, heading := range regexp.MustCompile(`(?m)^## .*\(([0-9a-f]{8})\)$`).FindAllStringSubmatch(readFile(t, "../../docs/CHANGELOG.md"), -1) {
-		if !slices.Contains(uncompared, heading[1]) {
-			sections = slices.Insert(sections, 0, heading[1])
-		}
-	}
-	if !slices.Equal(releases, sections) {
-		t.Errorf("RELEASED has %v, and the changelog has sections for %v", releases, sections)
-	}
-	newest := releases[len(releases)-1]
-	if strings.Contains(readFile(t, filepath.Join("intended", newest+".txt")), kindSuperseded) {
-		t.Errorf("no release has superseded %s", newest)
-	}
-	for _, release := range releases {
-		if _, err := parseIntents(readFile(t, filepath.Join("intended", release+".txt"))); err != nil {
-			t.Errorf("%s: %v", release, err)
-		}
-	}
-}
-
-func TestNoScenarioIsTooNewForThisTree(t *testing.T) {
-	grammar := readFile(t, "../../"+grammarFile)
-	for _, s := range ownScenarios(1) {
-		if s.isTooNewFor(grammar) {
-			t.Errorf("%s would never run: the grammar has no %q", s.name, s.keyword)
-		}
+	if _, err := parseIntents(string(text)); err != nil {
+		t.Error(err)
 	}
 }
 

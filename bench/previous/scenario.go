@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 )
@@ -16,16 +15,11 @@ type scenario struct {
 	steps   []step
 	files   map[string]string // that its folder has at the start
 	skipped []string          // examples that are not run
-	keyword string            // if the grammar of a release lacks it, the scenario is too new for that release
 
 	posts   bool // it needs a receiver
 	kafka   bool // it needs a broker
 	demo    bool // it runs on the made-up shop, whose rows depend on the clock and are not compared
 	clocked bool // its answers have times that follow from the clock
-}
-
-func (s scenario) isTooNewFor(grammar string) bool {
-	return s.keyword != "" && !strings.Contains(grammar, strconv.Quote(s.keyword))
 }
 
 // step is one thing that a user does.

@@ -117,7 +117,7 @@ func changeEvent(m message) any {
 
 var sourceKey = regexp.MustCompile(`msk_\w+`)
 
-// createSource may be refused, since a release may lack the source's options.
+// createSource keeps the source's key for the messages that follow.
 func createSource(f feed) step {
 	text := "CREATE SOURCE s " + f.source
 	return step{text: text, do: func(in *instance) (outcome, error) {

@@ -100,7 +100,7 @@ func currentBinary(t *testing.T) string { return build(t, "MUSTER_BINARY", "", t
 
 func nextBinary(t *testing.T) string { return build(t, "MUSTER_BINARY_NEXT", "nextrelease", thisTree) }
 
-// newestRelease returns the last commit of the Makefile's RELEASED.
+// newestRelease returns the commit that the Makefile names as RELEASED.
 func newestRelease(t *testing.T) string {
 	out, err := exec.Command("make", "--silent", "--no-print-directory", "-C", thisTree(), "newest-release").Output()
 	must(t, err)
