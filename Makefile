@@ -1,5 +1,5 @@
 # Muster. `make demo` opens a shell on a made-up shop, `make test` passes the tests; both need Go, git and make alone.
-# `make help` lists the targets: each has a comment that begins with ##, under a heading that begins with ##@.
+# `make help` prints the comments that begin with ##, which every target has, and with ALL=1 the headings that begin with ##@.
 # Where Node 20 or newer is, the program also gets its web console.
 GO       ?= go
 PKGS     ?= ./...
@@ -9,6 +9,10 @@ STEPS    ?= 1000000
 CONTACTS  ?= 1000000
 BENCH_DIR ?= /tmp/muster-bench
 PYTHON    ?= python3
+# Only the command line chooses these, since the environment may use such names for other things.
+TEST :=
+PART :=
+ALL  :=
 LINT_VERSION := v2.15.0
 NFPM_VERSION := v2.48.0
 VULN_VERSION := v1.11.0
@@ -31,7 +35,7 @@ TEST_JOBS ?= $(if $(filter 1 2 3,$(CORES)),4)
 BUILD_FLAGS := -trimpath -gcflags=all=-dwarf=false
 export GOFLAGS := $(BUILD_FLAGS) $(filter-out $(BUILD_FLAGS),$(shell $(GO) env GOFLAGS))
 export CGO_ENABLED := 0
-race modules: export CGO_ENABLED := 1
+long.race modules: export CGO_ENABLED := 1
 # The compiler and the linker would spend a quarter of their time collecting garbage. This changes nothing in their output.
 rare_gc = '-toolexec=env GOGC=off GOMEMLIMIT=$1'
 RARE_GC := $(call rare_gc,1500MiB)
@@ -58,14 +62,16 @@ build-packages:   ## a step of build: compiles the packages that need not wait f
 demo: build       ## builds Muster and opens a shell on a sample shop; without a terminal, runs five queries
 	./muster demo
 
-# `make help` lists these targets first, and the others under their headings.
-EVERYDAY := demo build test lint test-long console console-check site bench clean
+EVERYDAY := demo build test lint site console-check search test-thorough long chaos faults ratios bench performance packages clean
 format_help = awk -F ':.*\#\# ' '/^\#\#@ / { printf "\n%s\n", substr($$0, 5) } /^[a-z0-9-]+:/ && NF > 1 { printf "  %-21s %s\n", $$1, $$2 }'
 
-help:             ## this list
-	@echo Everyday
+help:             ## lists the everyday targets, or with ALL=1 all
+ifdef ALL
+	@$(format_help) Makefile
+else
 	@for target in $(EVERYDAY); do grep "^$$target:" Makefile; done | $(format_help)
-	@grep -v $(EVERYDAY:%=-e '^%:') Makefile | $(format_help)
+	@printf '\nmake help ALL=1 also lists the steps of the gate, and the targets that are seldom needed.\n'
+endif
 
 # The underscore hides the folder from Go: it has copies of the sample programs that pages link to.
 site: bin/site-tools/installed ## builds the searchable manual in _site, and fails on a broken link; needs Python 3.11
@@ -89,7 +95,7 @@ clean:            ## removes the program, packages, the built console and the si
 	rm -rf muster dist _site $(SITE)
 
 ##@ Test
-.PHONY: test test-cases test-promises test-kills test-thorough test-long test-rest race invariants ratios test-clients cross arm64
+.PHONY: test test-cases test-promises test-thorough test-rest ratios test-clients
 
 other_modules = $(foreach m,$(shell git ls-files '*/go.mod'),':!$(dir $m)')
 test_files = $$(git ls-files '*_test.go' ':!*/testdata/*' $(other_modules))
@@ -97,13 +103,13 @@ test_files = $$(git ls-files '*_test.go' ':!*/testdata/*' $(other_modules))
 if_quick = $(if $(filter 1,$(MUSTER_QUICK)),$1)
 
 # These targets judge a change, so they draw the same cases each time. `make search` and the long ones draw new seeds.
-test test-promises test-kills test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell cat .ci/seed)
+test test-promises faults.kill-loads test-rest ratios: export MUSTER_COMMIT_SEED ?= $(shell cat .ci/seed)
 SLICE ?= $(shell sh .ci/slice)
 
 # go test would also compile the packages that have no tests, such as the generator of assembly with its large library.
 # The quick form also leaves out chaos, whose short tests only check its own tools.
 test: export MUSTER_QUICK ?= 1
-test:             ## runs the short tests: no kills, process faults, benchmarks, tmux or SQLite; MUSTER_QUICK=0 for as many rounds as the gate has
+test:             ## runs the short tests; MUSTER_QUICK=0 for as many rounds as the gate has
 	@tested=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(PKGS)) && \
 	$(call if_quick,tested=$$(echo "$$tested" | sed '/clustertest.chaos$$/d') &&) \
 	GOGC=300 $(call if_quick,TMPDIR="$$(sh .ci/scratch)") \
@@ -116,25 +122,13 @@ test-promises:    ## the long tests of the gate: those that promises.md marks CI
 	@long=$$($(GO) run ./cmd/internal/house/gate choose $(SLICE) $(test_files)) && \
 	$(GO) test -tags sqlite -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $$long
 
-test-kills:       ## kill -9 of a server during loads, writes and changes of types
-	$(GO) test -vet=off -timeout 30m -run '^TestKill' ./cmd/muster
-
 test-thorough: test-rest ## all slices of the long tests, and the chosen ones with invariants and the race detector; 20 minutes
 	bash .ci/invariants
 	bash .ci/race
 
-test-long:        ## runs all tests at full size
-	$(GO) test -tags sqlite -vet=off -timeout 30m $(PKGS)
-
-test-rest:        ## only the tests that -short leaves out or shortens, at their full size
+test-rest:        ## a step of test-thorough: the tests that -short leaves out or shortens, at their full size
 	@long=$$($(GO) run ./cmd/internal/house/gate long $(test_files)) && \
 	$(GO) test -tags sqlite -vet=off -timeout 30m $$long
-
-race:             ## the tests under the race detector; slabs come from the Go heap
-	$(GO) test -race -tags sqlite -timeout 60m -p 1 $(PKGS)
-
-invariants:       ## the tests with invariant checks: heap slabs, poison, valid() at each Apply
-	$(GO) test -tags invariants,sqlite -timeout 30m $(PKGS)
 
 ratios:           ## fails if a query takes too long beside plain Go over as many bytes, in the same run
 	MUSTER_RATIOS=1 $(GO) test ./cmd/muster -vet=off -count=1 -run TestRatios -v
@@ -142,27 +136,14 @@ ratios:           ## fails if a query takes too long beside plain Go over as man
 test-clients:     ## the clients for Python, TypeScript and Go: linters, cases against a server, and their page; needs Python and Node; PARTS=lint
 	.ci/small-clients $(PARTS)
 
-cross:            ## builds for arm64, where no assembly of ours runs, and tests the kernels without it here
-	GOOS=linux GOARCH=arm64 $(GO) build -o /dev/null ./cmd/muster
-	GOOS=darwin GOARCH=arm64 $(GO) build -o /dev/null ./cmd/muster
-	GOOS=linux GOARCH=arm64 $(GO) vet ./storage/...
-	GOOS=darwin GOARCH=arm64 $(GO) vet ./storage/...
-	$(GO) test -tags noasm ./storage/kernel
-
-arm64:            ## the fixed hashes of states and answers on arm64; needs qemu-user
-	GOOS=linux GOARCH=arm64 $(GO) test -exec qemu-aarch64 -count=1 -run TestFault32HashVectors ./engine/enginetest
-
 ##@ Check
-.PHONY: lint fmt vet tidy modules fresh previous-release newest-release
+.PHONY: lint fmt tidy modules fresh previous-release newest-release
 
 lint: fmt         ## runs gofmt, go vet and a pinned version of golangci-lint
 	$(GO) run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@$(LINT_VERSION) run $(PKGS)
 
 fmt:              ## fails if a file is not formatted
 	@out=$$(gofmt -l $$(git ls-files '*.go')); if [ -n "$$out" ]; then echo "not formatted:"; echo "$$out"; exit 1; fi
-
-vet:              ## go vet
-	$(GO) vet $(PKGS)
 
 tidy:             ## fails if go.mod and go.sum are not what `go mod tidy` makes of them; says so if a module cannot be fetched
 	@if ! out=$$($(GO) mod tidy -diff); then \
@@ -184,7 +165,7 @@ newest-release:   ## prints the commit of the last release
 	@echo $(RELEASED)
 
 ##@ The web console
-.PHONY: console console-check console-lint console-types console-unit console-browser console-slow bench-console bench-console-wide screenshot console-generate console-program
+.PHONY: console console-check screenshot console-generate console-program
 
 console: $(SITE)/index.html ## builds the web console, which the next build embeds
 
@@ -199,31 +180,24 @@ $(SITE)/index.html: $(shell find $(WEB)/src -path '*/generated' -prune -o -print
 $(WEB)/node_modules/.package-lock.json: $(WEB)/package-lock.json
 	cd $(WEB) && npm ci --include=dev --ignore-scripts --fetch-retries=1 --loglevel=error >/dev/null
 
-console-check: console-browser console-lint console-types console-unit ## runs the console's linters, type check, unit tests and browser tests; -j2 runs them in parallel
+console-check: $(addprefix console-check.,$(or $(PART),browser lint types unit)) ## checks the web console; -j2 runs its parts in parallel; PART=browser, lint, types, unit or slow runs one
 
-console-lint: console-generate ## ESLint and Prettier
+console-check.lint: console-generate ## ESLint and Prettier
 	cd $(WEB) && npm run --silent lint
 
-console-types: console-generate ## the type check, against the API and the tree as they are now
+console-check.types: console-generate ## the type check, against the API and the tree as they are now
 	cd $(WEB) && npm run --silent types
 
-console-unit: $(WEB)/node_modules/.package-lock.json | console ## the tests of its logic
+console-check.unit: $(WEB)/node_modules/.package-lock.json | console ## the tests of its logic
 	cd $(WEB) && npm run --silent test
 
-console-browser: console-program ## the tests in the chromium on PATH, against real servers; ARGS="e2e/data.spec.ts -g cancel" runs some
+console-check.browser: console-program ## the tests in the chromium on PATH, against real servers; ARGS="e2e/data.spec.ts -g cancel" runs some
 	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent e2e -- $(or $(ARGS),--grep-invert @slow)
 
-console-slow:     ## the tests in Chromium that the gate leaves out: long journeys, 30 segments built by clicks, and each recipe of the cookbook saved
-	$(MAKE) console-browser ARGS='--grep @slow'
+console-check.slow: ## the tests in Chromium that the gate leaves out: long journeys, 30 segments built by clicks, and each recipe of the cookbook saved
+	$(MAKE) console-check PART=browser ARGS='--grep @slow'
 
 console_tool = cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster npm run --silent e2e -- --config playwright.tools.config.ts
-
-bench-console: console-program ## from an edit in the builder to the new count on the screen; on the demo, SERVER=http://127.0.0.1:PORT or DATA=FOLDER; BASE, CONDITION
-	$(if $(DATA),export DATA='$(abspath $(DATA))' &&) $(console_tool) edit-to-count
-
-bench-console-wide: console-program ## the same on a new wide base of CONTACTS contacts; it stays in BENCH_DIR/console-wide
-	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster node scripts/wide-base.js $(CONTACTS) '$(abspath $(BENCH_DIR))/console-wide'
-	export DATA='$(abspath $(BENCH_DIR))/console-wide' && $(console_tool) edit-to-count
 
 screenshot: console-program ## renews docs/how-to/console.png, the builder on the demo, which the README and the manual show
 	$(console_tool) screenshot
@@ -234,103 +208,41 @@ console-generate: console-program $(WEB)/node_modules/.package-lock.json ## the 
 console-program: console ## bin/muster with the console, for its tests
 	$(GO) build -ldflags='-s -w' -o bin/muster ./cmd/muster
 
-##@ Long tests, with new seeds; a failure names the MUSTER_SEED that repeats it
-.PHONY: search search-tests soak fuzz fuzz-frontends matrix damage walk-living model-guards differential-cluster shops-year soak-tenants waiting-mails soak-cluster
+##@ Random tests and the simulation; a failure names the MUSTER_SEED that repeats it
+.PHONY: search search-tests search-world simulate-world chaos damage
 
-search:           ## search-tests and search-world side by side, for five minutes or FOR=1h; saves each failure, and prints their rate
-	@$(MAKE) --no-print-directory --keep-going -j2 search-tests search-world
+search:           ## random tests and histories with new seeds, for five minutes or FOR=1h; IN=engine takes one folder, IN=world the simulation
+	@$(MAKE) --no-print-directory --keep-going -j2 $(if $(filter world,$(IN)),,search-tests) $(if $(filter-out world,$(IN)),,search-world)
 
 # The simulation has a search of its own, and one test of chaos would outlast a whole search.
 searched_files = $$(git ls-files '*_test.go' ':!*/testdata/*' ':!cluster/clustertest/world' ':!cluster/clustertest/chaos' $(other_modules) | grep '^$(IN)')
 
-search-tests:     ## the random tests in turns, or those IN=engine; saves each failure in bin/test-failures; FOR leaves out the time to compile
+search-tests:     ## a step of search: saves each failure in bin/test-failures; FOR leaves out the time to compile
 	@$(GO) run ./cmd/internal/house/gate search $(or $(FOR),5m) bin/test-failures $(searched_files)
-
-soak:             ## kill -9 rounds of a load, and random bases against the oracle, for an hour
-	MUSTER_SOAK=1 $(GO) test -tags sqlite -count=1 -timeout 2h ./cmd/muster ./engine/...
-
-fuzz:             ## every fuzz target for FUZZTIME, then random bases against the oracle for FUZZTIME
-	@bash .ci/fuzz "$(FUZZTIME)"
-
-fuzz-frontends:   ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each, JOBS (default 2) side by side
-	@bash .ci/fuzz-frontends "$(FUZZTIME)" "$(or $(JOBS),2)"
-
-matrix:           ## every combination of roles × every request of docs/reference/access.md × each protocol
-	MUSTER_MATRIX=all $(GO) test -count=1 -v -run 'TestMatrix$$' ./cluster/flightd
-
-damage:           ## harms a file of a data folder in each of ROUNDS rounds, starts it, and follows what the refusals advise
-	MUSTER_DAMAGE=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestDamage$$' ./cluster/api
-
-walk-living:      ## STEPS random writes and moves of the clock under live segments, against the oracle and a second replica
-	cd cluster/live && MUSTER_STEPS=$(STEPS) $(GO) test -count=1 -timeout 0 -v -run 'TestWalk$$'
-
-model-guards:     ## the guards of triggers against their model, on ROUNDS random histories in virtual time
-	MUSTER_GUARD_HISTORIES=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run TestGuardsAgainstModel ./cluster/live/trigger
-
-differential-cluster: ## all scripts and FOR (default 5m) of random bases through four nodes whose groups move, against one node
-	MUSTER_CLUSTER_TIME=$(or $(FOR),5m) $(GO) test -count=1 -timeout 0 -v -run 'TestDifferential$$' ./cluster/clustertest/readtest
-
-shops-year:       ## a shop's year on one node and on three, with SEEDS=20 seeds: the numbers and the mails are those of its truth
-	MUSTER_SHOP_WEEKS=52 $(GO) test -count=$(or $(SEEDS),20) -timeout 6h -v -run 'TestShopsYear' ./cluster/clustertest/chaos
-
-soak-tenants:     ## a quiet base beside endless loads and 100 greedy clients, on a server with 1,024 MiB; ten minutes, or FOR=30s
-	MUSTER_SOAK_TENANTS=$(or $(FOR),10m) $(GO) test -count=1 -timeout 0 -v -run 'TestQuietTenantBesideAGreedyOne$$' ./cluster/clustertest/chaos
-
-waiting-mails:    ## five million MAILS wait on a server with little memory, for a segment and for events, through unsubscribes and a kill; five minutes
-	MUSTER_WAITING_MAILS=$(or $(MAILS),5000000) $(GO) test -count=1 -timeout 0 -v -run 'TestMillionsOfWaiting' ./cluster/clustertest/chaos
-
-soak-cluster:     ## three nodes do everything at once; their memory, disk, files and goroutines must level off; an hour, or FOR=4h
-	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./cluster/clustertest/chaos
-
-##@ Faults
-.PHONY: chaos simulate simulate-world search-world replay-world simulate-plants simulate-processes chaos-feeds chaos-disks chaos-sick kill-living kill-guards kill-identity
-
-chaos:            ## every fault test of the cluster with all its rounds; SCALE=0.2 takes a fifth of the rounds on real processes
-	MUSTER_CHAOS=1 MUSTER_CHAOS_SCALE=$(SCALE) $(GO) test -p 1 -parallel 3 -count=1 -timeout 1h -v -run '^TestFault[0-9]' \
-		$$(git grep -l '^func TestFault[0-9]' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
-
-simulate:         ## the faults of a group of three in virtual time, at full size; some minutes
-	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -run 'TestFault[0-9]|TestFailoverTime' ./cluster/replica
 
 # The nodes' files are kept in memory where that is possible, since most of the time would go into syncing them.
 world_test = dir=$$(mktemp -d /dev/shm/muster.XXXXXX 2>/dev/null || mktemp -d) && trap 'rm -rf "$$dir"' EXIT && cd cluster/clustertest/world && \
 	$(GO) test -vet=off -count=1 -timeout 0 -parallel 2 -exec "env GOGC=400 TMPDIR=$$dir"
 
-simulate-world:   ## the committed and saved histories of a shop against seven laws, in virtual time; NODES=One or Three; ARGS
-	@$(world_test) -run 'TestWorldOn$(NODES)$(if $(NODES),,|TestSavedHistories)' -all $(ARGS)
-
-search-world:     ## new histories for five minutes or FOR=1h; saves each failure in bin/world-failures; NODES=One or Three; ARGS
+search-world:     ## a step of search: saves each failure in bin/world-failures; NODES=One or Three; ARGS
 	@$(world_test) -run 'TestSearch$(if $(NODES),On$(NODES))' -for $(or $(FOR),5m) -save '$(CURDIR)/bin/world-failures' $(ARGS)
 
-replay-world:     ## plays the file HISTORY again, and prints what happens; ARGS
-	@$(world_test) -run TestReplay -history '$(abspath $(or $(HISTORY),$(error name the file of a history with HISTORY=FILE)))' $(ARGS)
+simulate-world:   ## the committed and saved histories of a shop against seven laws; NODES=One or Three; HISTORY=FILE plays one and prints what happens; ARGS
+ifdef HISTORY
+	@$(world_test) -run TestReplay -history '$(abspath $(HISTORY))' $(ARGS)
+else
+	@$(world_test) -run 'TestWorldOn$(NODES)$(if $(NODES),,|TestSavedHistories)' -all $(ARGS)
+endif
 
-simulate-plants:  ## plants a fault for each law, which the saved histories must catch, or with AGAINST=drawn the committed seeds
-	cd cluster/clustertest/world && $(GO) test -vet=off -count=1 -timeout 0 -run TestPlantedFaults -plants $(or $(AGAINST),saved)
+chaos:            ## every numbered fault test of the cluster in full; SCALE=0.2 takes a fifth of the rounds on real processes
+	MUSTER_CHAOS=1 MUSTER_CHAOS_SCALE=$(SCALE) $(GO) test -p 1 -parallel 3 -count=1 -timeout 1h -v -run '^TestFault[0-9]' \
+		$$(git grep -l '^func TestFault[0-9]' -- '*_test.go' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
 
-simulate-processes: ## the same world on real servers, with HISTORIES=5 on one node and on three; a minute or two each
-	MUSTER_WORLD_HISTORIES=$(or $(HISTORIES),5) $(GO) test -count=1 -timeout 0 -v -run TestWorldOfProcesses ./cluster/clustertest/chaos
-
-chaos-feeds:      ## 5,000 cuts, a restore of a million contacts, and watches, a trigger and schema changes through faults; some minutes
-	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -p 1 -parallel 1 -run 'TestFault(29|36)|TestTransitionsSurviveFaults|TestSchemaChangesThroughFailures' ./cluster/node ./cluster/clustertest
-
-chaos-disks:      ## disks that were rolled back unnoticed: the replicas that are outvoted are kept and can be read
-	MUSTER_CHAOS=1 $(GO) test -count=1 -run 'TestOutvotedReplicaIsKept|TestLeaderNamesAForgetfulFollower' ./cluster/clustertest
-
-chaos-sick:       ## writes go on within 10 s beside a cut link, and beside a node without disk or memory
-	MUSTER_CHAOS=1 $(GO) test -count=1 -p 1 -parallel 1 -v -run 'TestCutLink|TestNodeThatCannotDial|TestFullDisk|TestFullNode|TestFault(09|13|14)' ./cluster/clustertest ./cluster/clustertest/chaos
-
-kill-living:      ## ROUNDS rounds of kill -9 of server, watchers and webhook receiver; what they hold must equal the members
-	MUSTER_KILL_LIVING=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestKillLiving$$' ./cmd/muster
-
-kill-guards:      ## 100 rounds, or KILLS, of kill -9 on three nodes; triggers with guards send no mail too many and miss none
-	MUSTER_KILL_GUARDS=$(or $(KILLS),100) $(GO) test -count=1 -timeout 1h -v -run 'TestFault41GuardsSurviveKills$$' ./cluster/clustertest/chaos
-
-kill-identity:    ## 20 rounds, or KILLS, of kill -9 on three nodes while visitors log in; each event ends with the right contact, once
-	MUSTER_KILL_IDENTITY=$(or $(KILLS),20) $(GO) test -count=1 -timeout 1h -v -run 'TestFault42IdentitySurvivesKills$$' ./cluster/clustertest/chaos
+damage:           ## harms a file of a data folder in each of ROUNDS rounds, starts it, and follows what the refusals advise
+	MUSTER_DAMAGE=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestDamage$$' ./cluster/api
 
 ##@ Beside other software
-.PHONY: clients differential limits follow kafka kafka-rate alerts handbook
+.PHONY: clients differential limits
 
 clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
 	python3 -B bench/clients/table.py
@@ -339,7 +251,7 @@ clients: build    ## installs real drivers, runs them against a server with TLS 
 	python3 -B bench/clients/failover.py
 	python3 -B bench/clients/tracking.py
 
-differential:     ## 20,000 random STATEMENTS in every way that they can run, and these and 5,000 WRITES against a real PostgreSQL, from Debian's packages if there is none, and as many against it and DuckDB; REWRITE=1 also records the gate's answers
+differential:     ## 20,000 random STATEMENTS in every way that they can run, and these and 5,000 WRITES against PostgreSQL and DuckDB, which it installs; REWRITE=1 also records the gate's answers
 	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql
 	test -x "$$HOME/.cache/muster-tests/bin/pip" || python3 -m venv "$$HOME/.cache/muster-tests"
 	"$$HOME/.cache/muster-tests/bin/pip" install --quiet --disable-pip-version-check duckdb==2.0.1
@@ -348,26 +260,10 @@ differential:     ## 20,000 random STATEMENTS in every way that they can run, an
 limits: build     ## input just below and ten times past each reader's limit, under --memory 512; needs Python 3.11, psql and GNU time
 	python3 -B bench/clients/limits.py
 
-follow: build     ## keeps a base equal to a real PostgreSQL for ten nights, and compares the cost of a million ROWS with that of a CSV
-	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql
-	python3 -B bench/clients/follow.py $(or $(ROWS),1000000)
-
-kafka:            ## a million EVENTS from a real Kafka through kills of three nodes, their rate beside HTTP, and Debezium; needs Java, Maven, PostgreSQL
-	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestReal(Kafka|Debezium)' ./cluster/clustertest/chaos
-
-kafka-rate:       ## only the rate of a million EVENTS from a real Kafka, beside HTTP
-	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestRealKafkaRate$$' ./cluster/clustertest/chaos
-
-alerts:           ## promtool checks the rules, the dashboard's queries and the metrics, and each alert fires, most on scrapes of real faults; three minutes
-	MUSTER_ALERTS=1 $(GO) test -count=1 -timeout 30m -v -run 'TestAlertsFire$$' ./cluster/clustertest/chaos
-
-handbook:         ## follows the operators' handbook in network namespaces under load, and upgrades the release before by it; as root, on Debian
-	MUSTER_HANDBOOK=1 $(GO) test -count=1 -timeout 30m -v -run 'TestHandbook' ./cluster/clustertest/chaos
-
 ##@ Measure
-.PHONY: performance bench bench-by-hand bench-living bench-contact bench-export bench-batches bench-sends bench-frontends bench-flood bench-cluster bench-voters bench-watch
+.PHONY: performance
 
-performance: build bin/peers/installed ## the figures of performance.md, beside DuckDB and ClickHouse; Linux, one to two hours; RECORD=1 writes them into the manual; ARGS=-help
+performance: build bin/peers/installed ## the figures of performance.md, beside DuckDB and ClickHouse; one to two hours; RECORD=1 writes them into the manual
 	$(GO) run ./bench/performance -muster '$(abspath $(PROGRAM))' -python bin/peers/bin/python -contacts $(CONTACTS) -dir '$(BENCH_DIR)' \
 		$(if $(RECORD),-record bench/results/performance.json) $(ARGS)
 	$(if $(RECORD),$(GO) test -vet=off ./bench/results -rewrite)
@@ -376,44 +272,6 @@ bin/peers/installed: bench/performance/requirements.txt
 	$(PYTHON) -m venv --clear bin/peers
 	bin/peers/bin/pip install --quiet --disable-pip-version-check --no-compile --requirement $<
 	@touch $@
-
-bench:            ## measures load, memory, restart and queries on generated data, in one process
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --clients 5s
-
-bench-by-hand:    ## Muster and programs written by hand for each query in turns, over the base that `make bench` has loaded
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --keep --by-hand --runs 41
-
-bench-living: CONTACTS = 10000000
-bench-living:     ## writes, restarts, a load and the steady state with 1,000 live segments; a quarter of an hour and 10 GB of disk; ARGS="--only steady"
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --living 1000 $(ARGS)
-
-bench-contact:    ## the segments of single contacts, among 1,000 of all kinds; ARGS=--keep takes the base that `make bench` has loaded
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --segments-of 1000 $(ARGS)
-
-bench-export:     ## rows a second through HTTP to clients of several kinds, over the base that `make bench` has loaded
-	MUSTER_BENCH_DATA=$(abspath $(BENCH_DIR)/data-$(CONTACTS)-20) $(GO) test ./cmd/muster -run xxx -bench Export -benchtime 7x
-
-bench-batches: build ## what small batches of events from many clients cost; ARGS may have options and an earlier program to compare with
-	$(GO) run ./bench/batches $(ARGS) ./muster
-
-bench-sends: build ## what a send to half of 10 million contacts costs beside a load of its events, and its pages; ARGS may have -contacts
-	$(GO) run ./bench/sends $(ARGS) ./muster
-
-bench-frontends: build ## TLS, Flight SQL and PostgreSQL's protocol beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
-	$(GO) run ./bench/frontends $(ARGS)
-	python3 -B bench/clients/export.py
-
-bench-flood:      ## latency and memory of a server on loopback while clients stall and flood each of its ports; five minutes, Linux with chrt
-	MUSTER_FLOOD=$(or $(EACH),5s) $(GO) test -count=1 -v -run 'TestFloods$$' ./cmd/muster
-
-bench-cluster:    ## three nodes in turns with one: queries, events, fail-over, moves, idle CPU and memory
-	cd cluster/clustertest/chaos && MUSTER_BENCH_CLUSTER=$(CONTACTS) $(GO) test -count=1 -timeout 30m -run TestFigures
-
-bench-voters:     ## 16 groups of three voters beside 16 of one: entries a second, reads on a follower, idle cost; 30 seconds
-	$(GO) test ./cluster/replica -run xxx -bench ThreeVoters -benchtime 10x
-
-bench-watch:      ## from a write to its transition, at the leader and through a node without data
-	$(GO) test ./cluster/clustertest -run xxx -bench WatchHop -benchtime 2000x
 
 ##@ Release
 .PHONY: packages test-deb vuln
@@ -428,3 +286,161 @@ test-deb:         ## installs, starts, upgrades and removes the .deb in a fresh 
 
 vuln:             ## fails if the program calls code with a published vulnerability, or if the database VULNDB cannot be reached
 	@VULNDB='$(VULNDB)' GOVULNCHECK='$(GO) run golang.org/x/vuln/cmd/govulncheck@$(VULN_VERSION)' cmd/muster/packaging/vuln.sh
+
+# `make long TEST=soak` runs the rule long.soak, and so on. To add a choice, add a rule with its comment.
+##@ Chosen by a parameter
+.PHONY: long faults bench $(shell sed -n 's/^\([a-z-]*\.[a-z0-9-]*\):.*\#\# .*/\1/p' Makefile)
+
+list_choices = sed -n 's/^$1\.//p' Makefile | $(format_help)
+
+long: $(TEST:%=long.%) ## runs the long test TEST, such as a soak, the fuzzers or a real Kafka; without TEST, lists them
+	@$(if $(TEST),,$(call list_choices,$@))
+
+faults: $(TEST:%=faults.%) ## runs the fault test TEST, such as kills or bad disks; without TEST, lists them
+	@$(if $(TEST),,$(call list_choices,$@))
+
+bench: $(PART:%=bench.%) ## runs the benchmark PART; without PART, lists them
+	@$(if $(PART),,$(call list_choices,$@))
+
+long.% faults.% bench.% console-check.%:
+	@echo "make $(basename $@) has no choice $*, but these:" >&2 && $(call list_choices,$(basename $@)) >&2 && false
+
+long.all:         ## runs all tests at full size
+	$(GO) test -tags sqlite -vet=off -timeout 30m $(PKGS)
+
+long.race:        ## the tests under the race detector; slabs come from the Go heap
+	$(GO) test -race -tags sqlite -timeout 60m -p 1 $(PKGS)
+
+long.invariants:  ## the tests with invariant checks: heap slabs, poison, valid() at each Apply
+	$(GO) test -tags invariants,sqlite -timeout 30m $(PKGS)
+
+long.soak:        ## kill -9 rounds of a load, and random bases against the oracle, for an hour
+	MUSTER_SOAK=1 $(GO) test -tags sqlite -count=1 -timeout 2h ./cmd/muster ./engine/...
+
+long.soak-tenants: ## a quiet base beside endless loads and 100 greedy clients, on a server with 1,024 MiB; ten minutes, or FOR=30s
+	MUSTER_SOAK_TENANTS=$(or $(FOR),10m) $(GO) test -count=1 -timeout 0 -v -run 'TestQuietTenantBesideAGreedyOne$$' ./cluster/clustertest/chaos
+
+long.soak-cluster: ## three nodes do everything at once; their memory, disk, files and goroutines must level off; an hour, or FOR=4h
+	MUSTER_SOAK_CLUSTER=$(or $(FOR),1h) $(GO) test -count=1 -timeout 0 -v -run 'TestSoakLevelsOff$$' ./cluster/clustertest/chaos
+
+long.waiting-mails: ## five million MAILS wait on a server with little memory, for a segment and for events, through unsubscribes and a kill; five minutes
+	MUSTER_WAITING_MAILS=$(or $(MAILS),5000000) $(GO) test -count=1 -timeout 0 -v -run 'TestMillionsOfWaiting' ./cluster/clustertest/chaos
+
+long.shops-year:  ## a shop's year on one node and on three, with SEEDS=20 seeds: the numbers and the mails are those of its truth
+	MUSTER_SHOP_WEEKS=52 $(GO) test -count=$(or $(SEEDS),20) -timeout 6h -v -run 'TestShopsYear' ./cluster/clustertest/chaos
+
+long.fuzz:        ## every fuzz target for FUZZTIME, then random bases against the oracle for FUZZTIME
+	@bash .ci/fuzz "$(FUZZTIME)"
+
+long.fuzz-frontends: ## the fuzz targets of all decoders of strangers' bytes, for FUZZTIME each, JOBS (default 2) side by side
+	@bash .ci/fuzz-frontends "$(FUZZTIME)" "$(or $(JOBS),2)"
+
+long.matrix:      ## every combination of roles × every request of docs/reference/access.md × each protocol
+	MUSTER_MATRIX=all $(GO) test -count=1 -v -run 'TestMatrix$$' ./cluster/flightd
+
+long.walk-living: ## STEPS random writes and moves of the clock under live segments, against the oracle and a second replica
+	cd cluster/live && MUSTER_STEPS=$(STEPS) $(GO) test -count=1 -timeout 0 -v -run 'TestWalk$$'
+
+long.model-guards: ## the guards of triggers against their model, on ROUNDS random histories in virtual time
+	MUSTER_GUARD_HISTORIES=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run TestGuardsAgainstModel ./cluster/live/trigger
+
+long.differential-cluster: ## all scripts and FOR (default 5m) of random bases through four nodes whose groups move, against one node
+	MUSTER_CLUSTER_TIME=$(or $(FOR),5m) $(GO) test -count=1 -timeout 0 -v -run 'TestDifferential$$' ./cluster/clustertest/readtest
+
+long.cross:       ## builds for arm64, where no assembly of ours runs, and tests the kernels without it here
+	GOOS=linux GOARCH=arm64 $(GO) build -o /dev/null ./cmd/muster
+	GOOS=darwin GOARCH=arm64 $(GO) build -o /dev/null ./cmd/muster
+	GOOS=linux GOARCH=arm64 $(GO) vet ./storage/...
+	GOOS=darwin GOARCH=arm64 $(GO) vet ./storage/...
+	$(GO) test -tags noasm ./storage/kernel
+
+long.arm64:       ## the fixed hashes of states and answers on arm64; needs qemu-user
+	GOOS=linux GOARCH=arm64 $(GO) test -exec qemu-aarch64 -count=1 -run TestFault32HashVectors ./engine/enginetest
+
+long.follow: build ## keeps a base equal to a real PostgreSQL for ten nights, and compares the cost of a million ROWS with that of a CSV
+	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql
+	python3 -B bench/clients/follow.py $(or $(ROWS),1000000)
+
+long.kafka:       ## a million EVENTS from a real Kafka through kills of three nodes, their rate beside HTTP, and Debezium; needs Java, Maven, PostgreSQL
+	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestReal(Kafka|Debezium)' ./cluster/clustertest/chaos
+
+long.alerts:      ## promtool checks the rules, the dashboard's queries and the metrics, and each alert fires, most on scrapes of real faults; three minutes
+	MUSTER_ALERTS=1 $(GO) test -count=1 -timeout 30m -v -run 'TestAlertsFire$$' ./cluster/clustertest/chaos
+
+long.handbook:    ## follows the operators' handbook in network namespaces under load, and upgrades the release before by it; as root, on Debian
+	MUSTER_HANDBOOK=1 $(GO) test -count=1 -timeout 30m -v -run 'TestHandbook' ./cluster/clustertest/chaos
+
+faults.raft:      ## the faults of a group of three in virtual time, at full size; some minutes
+	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -run 'TestFault[0-9]|TestFailoverTime' ./cluster/replica
+
+faults.feeds:     ## 5,000 cuts, a restore of a million contacts, and watches, a trigger and schema changes through faults; some minutes
+	MUSTER_CHAOS=1 $(GO) test -count=1 -timeout 30m -p 1 -parallel 1 -run 'TestFault(29|36)|TestTransitionsSurviveFaults|TestSchemaChangesThroughFailures' ./cluster/node ./cluster/clustertest
+
+faults.disks:     ## disks that were rolled back unnoticed: the replicas that are outvoted are kept and can be read
+	MUSTER_CHAOS=1 $(GO) test -count=1 -run 'TestOutvotedReplicaIsKept|TestLeaderNamesAForgetfulFollower' ./cluster/clustertest
+
+faults.sick-nodes: ## writes go on within 10 s beside a cut link, and beside a node without disk or memory
+	MUSTER_CHAOS=1 $(GO) test -count=1 -p 1 -parallel 1 -v -run 'TestCutLink|TestNodeThatCannotDial|TestFullDisk|TestFullNode|TestFault(09|13|14)' ./cluster/clustertest ./cluster/clustertest/chaos
+
+faults.kill-loads: ## kill -9 of a server during loads, writes and changes of types
+	$(GO) test -vet=off -timeout 30m -run '^TestKill' ./cmd/muster
+
+faults.kill-living: ## ROUNDS rounds of kill -9 of server, watchers and webhook receiver; what they hold must equal the members
+	MUSTER_KILL_LIVING=$(ROUNDS) $(GO) test -count=1 -timeout 1h -v -run 'TestKillLiving$$' ./cmd/muster
+
+faults.kill-guards: ## 100 rounds, or KILLS, of kill -9 on three nodes; triggers with guards send no mail too many and miss none
+	MUSTER_KILL_GUARDS=$(or $(KILLS),100) $(GO) test -count=1 -timeout 1h -v -run 'TestFault41GuardsSurviveKills$$' ./cluster/clustertest/chaos
+
+faults.kill-identity: ## 20 rounds, or KILLS, of kill -9 on three nodes while visitors log in; each event ends with the right contact, once
+	MUSTER_KILL_IDENTITY=$(or $(KILLS),20) $(GO) test -count=1 -timeout 1h -v -run 'TestFault42IdentitySurvivesKills$$' ./cluster/clustertest/chaos
+
+faults.planted:   ## plants a fault for each law, which the saved histories must catch, or with AGAINST=drawn the committed seeds
+	cd cluster/clustertest/world && $(GO) test -vet=off -count=1 -timeout 0 -run TestPlantedFaults -plants $(or $(AGAINST),saved)
+
+faults.processes: ## the same world on real servers, with HISTORIES=5 on one node and on three; a minute or two each
+	MUSTER_WORLD_HISTORIES=$(or $(HISTORIES),5) $(GO) test -count=1 -timeout 0 -v -run TestWorldOfProcesses ./cluster/clustertest/chaos
+
+bench.overview:   ## muster bench: load, memory, restart and queries on CONTACTS generated contacts
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --clients 5s
+
+bench.live: CONTACTS = 10000000
+bench.live:       ## writes, restarts, a load and the steady state with 1,000 live segments; a quarter of an hour and 10 GB of disk; ARGS="--only steady"
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --living 1000 $(ARGS)
+
+bench.contact:    ## the segments of single contacts, among 1,000 of all kinds; ARGS=--keep takes the base that PART=overview has loaded
+	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --segments-of 1000 $(ARGS)
+
+bench.batches: build ## what small batches of events from many clients cost; ARGS may have options and an earlier program to compare with
+	$(GO) run ./bench/batches $(ARGS) ./muster
+
+bench.sends: build ## what a send to half of 10 million contacts costs beside a load of its events, and its pages; ARGS may have -contacts
+	$(GO) run ./bench/sends $(ARGS) ./muster
+
+bench.frontends: build ## TLS, Flight SQL and PostgreSQL's protocol beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
+	$(GO) run ./bench/frontends $(ARGS)
+	python3 -B bench/clients/export.py
+
+bench.export:     ## rows a second through HTTP to clients of several kinds, over the base that PART=overview has loaded
+	MUSTER_BENCH_DATA=$(abspath $(BENCH_DIR)/data-$(CONTACTS)-20) $(GO) test ./cmd/muster -run xxx -bench Export -benchtime 7x
+
+bench.flood:      ## latency and memory of a server on loopback while clients stall and flood each of its ports; five minutes, Linux with chrt
+	MUSTER_FLOOD=$(or $(EACH),5s) $(GO) test -count=1 -v -run 'TestFloods$$' ./cmd/muster
+
+bench.cluster:    ## three nodes in turns with one: queries, events, fail-over, moves, idle CPU and memory
+	cd cluster/clustertest/chaos && MUSTER_BENCH_CLUSTER=$(CONTACTS) $(GO) test -count=1 -timeout 30m -run TestFigures
+
+bench.voters:     ## 16 groups of three voters beside 16 of one: entries a second, reads on a follower, idle cost; 30 seconds
+	$(GO) test ./cluster/replica -run xxx -bench ThreeVoters -benchtime 10x
+
+bench.watch:      ## from a write to its transition, at the leader and through a node without data
+	$(GO) test ./cluster/clustertest -run xxx -bench WatchHop -benchtime 2000x
+
+bench.kafka:      ## the rate of a million EVENTS from a real Kafka, beside HTTP
+	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestRealKafkaRate$$' ./cluster/clustertest/chaos
+
+bench.console: console-program ## from an edit in the builder to the new count on the screen; on the demo, SERVER=http://127.0.0.1:PORT or DATA=FOLDER; BASE, CONDITION
+	$(if $(DATA),export DATA='$(abspath $(DATA))' &&) $(console_tool) edit-to-count
+
+bench.console-wide: console-program ## the same on a new wide base of CONTACTS contacts; it stays in BENCH_DIR/console-wide
+	cd $(WEB) && MUSTER_BIN=$(CURDIR)/bin/muster node scripts/wide-base.js $(CONTACTS) '$(abspath $(BENCH_DIR))/console-wide'
+	export DATA='$(abspath $(BENCH_DIR))/console-wide' && $(console_tool) edit-to-count

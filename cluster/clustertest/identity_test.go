@@ -31,7 +31,7 @@ func startOnDisk(t *testing.T, edit *func(i int, cfg *node.Config)) *Cluster {
 
 func onlyWithChaos(t *testing.T) {
 	if os.Getenv("MUSTER_CHAOS") == "" {
-		t.Skip("`make chaos-disks` runs it")
+		t.Skip("`make faults TEST=disks` runs it")
 	}
 }
 

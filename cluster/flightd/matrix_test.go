@@ -175,7 +175,7 @@ func checkMatrix(t *testing.T, requireLogin bool) {
 	rights := documentedRights(t)
 	for i, h := range testseed.Sample(t, holders()) {
 		for k, way := range m.ways() {
-			// Without make matrix the ways take turns, so that each combination and each way is still there.
+			// Without make long TEST=matrix the ways take turns, so that each combination and each way is still there.
 			if os.Getenv("MUSTER_MATRIX") != "" || (i+i/len(m.ways()))%len(m.ways()) == k {
 				m.check(h, way, rights)
 			}

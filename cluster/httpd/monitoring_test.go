@@ -48,7 +48,7 @@ func describedMetrics(t *testing.T) map[string][]string {
 	return all
 }
 
-// TestRulesAndPanelsNameMetricsThatExist looks at the labels too. `make alerts` has Prometheus evaluate them.
+// TestRulesAndPanelsNameMetricsThatExist looks at the labels too. `make long TEST=alerts` has Prometheus evaluate them.
 func TestRulesAndPanelsNameMetricsThatExist(t *testing.T) {
 	t.Parallel()
 	var dashboard struct {

@@ -24,7 +24,7 @@ import (
 )
 
 // BenchmarkExport has clients read all contacts from a server in a process of its own, which serves the base that
-// muster bench has loaded: MUSTER_BENCH_DATA names its folder (make bench-export). Each run is a whole export; the figure
+// muster bench has loaded: MUSTER_BENCH_DATA names its folder (make bench PART=export). Each run is a whole export; the figure
 // is the median. The clients share the machine with the server: curl into /dev/null, one that reads the socket and
 // looks at nothing, and the Arrow library's own reader.
 func BenchmarkExport(b *testing.B) {

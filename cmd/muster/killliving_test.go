@@ -53,7 +53,7 @@ type killRun struct {
 
 // TestKillLiving kills server, watchers and receiver at random while contacts are written and windows run out. After each round
 // what they hold equals the members, each contact has entered and left in turns, and watcher and receiver have the same
-// transitions. `make kill-living` runs more rounds.
+// transitions. `make faults TEST=kill-living` runs more rounds.
 func TestKillLiving(t *testing.T) {
 	if os.Getenv(asReceiver) != "" {
 		t.Fatal(serveAsReceiver())

@@ -14,7 +14,7 @@ import (
 var rewrite = flag.Bool("rewrite", false, "write testdata/vectors.txt anew")
 
 // TestFault32HashVectors holds every architecture to the same hashes of states and answers, since replicas on different machines
-// compare the first and clients the second. `make arm64` runs it under qemu.
+// compare the first and clients the second. `make long TEST=arm64` runs it under qemu.
 func TestFault32HashVectors(t *testing.T) {
 	testseed.SkipIfQuick(t)
 	const file = "testdata/vectors.txt"

@@ -18,7 +18,7 @@ import (
 // those, series of a real scrape are edited.
 func TestAlertsFire(t *testing.T) {
 	if os.Getenv("MUSTER_ALERTS") == "" {
-		t.Skip("make alerts runs it")
+		t.Skip("make long TEST=alerts runs it")
 	}
 	rules := newAlertRules(t)
 	rules.checkDashboard()

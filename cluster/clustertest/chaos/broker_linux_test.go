@@ -27,7 +27,7 @@ func (k *realKafka) url(topic string) string { return "kafka://" + k.address() +
 
 func startKafka(t *testing.T) *realKafka {
 	if os.Getenv("MUSTER_KAFKA") == "" {
-		t.Skip("make kafka runs it")
+		t.Skip("make long TEST=kafka runs it")
 	}
 	k := &realKafka{t: t, dir: t.TempDir(), host: fmt.Sprintf("127.%d.%d.%d", 1+rand.N(254), rand.N(256), 1+rand.N(254))}
 	if k.jars = os.Getenv("MUSTER_KAFKA_JARS"); k.jars == "" {

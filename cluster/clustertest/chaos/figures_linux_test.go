@@ -39,7 +39,7 @@ func (f *figures) atMost(what string, got, bound float64) {
 func TestFigures(t *testing.T) {
 	contacts := int(setting("MUSTER_BENCH_CLUSTER", 0, 0))
 	if contacts == 0 {
-		t.Skip("make bench-cluster runs it")
+		t.Skip("make bench PART=cluster runs it")
 	}
 	f := &figures{cluster: newCluster(t, "--leaves", "0"), alone: newCluster(t).add(), contacts: contacts}
 	f.direct, f.alone.flags = true, f.flags

@@ -19,7 +19,7 @@ const releaseBeforeZones = "7aedbc4"
 
 func onlyInNamespaces(t *testing.T) {
 	if os.Getenv("MUSTER_HANDBOOK") == "" {
-		t.Skip("make handbook runs it, as root")
+		t.Skip("make long TEST=handbook runs it, as root")
 	}
 }
 

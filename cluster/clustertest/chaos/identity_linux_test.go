@@ -48,7 +48,7 @@ func (s *sdk) send(ctx context.Context, body string) {
 // TestFault42IdentitySurvivesKills tells the five stories of 60 people in each round, and kills leaders while they are under way.
 func TestFault42IdentitySurvivesKills(t *testing.T) {
 	if os.Getenv("MUSTER_KILL_IDENTITY") == "" && !full {
-		t.Skip("make kill-identity runs it")
+		t.Skip("make faults TEST=kill-identity runs it")
 	}
 	const inRound = 60
 	rounds := int(setting("MUSTER_KILL_IDENTITY", float64(scaled(20)), 1))

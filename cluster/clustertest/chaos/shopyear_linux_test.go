@@ -424,7 +424,7 @@ func TestShopsYearOnOneNode(t *testing.T) {
 
 func TestShopsYearOnThreeNodes(t *testing.T) {
 	if isShopInGate() {
-		t.Skip("make shops-year runs it")
+		t.Skip("make long TEST=shops-year runs it")
 	}
 	shopsYear(t, 3, int(setting("MUSTER_SHOP_WEEKS", 52, 10)))
 }

@@ -32,7 +32,7 @@ const (
 func TestSoakLevelsOff(t *testing.T) {
 	duration, err := time.ParseDuration(os.Getenv("MUSTER_SOAK_CLUSTER"))
 	if err != nil {
-		t.Skip("make soak-cluster runs it")
+		t.Skip("make long TEST=soak-cluster runs it")
 	}
 	deliveries := &activity{name: "requests of the trigger"}
 	receiver := fixture.NewReceiver(t, func(_ http.ResponseWriter, r *http.Request) {

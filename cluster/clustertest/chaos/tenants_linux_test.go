@@ -20,7 +20,7 @@ import (
 func TestQuietTenantBesideAGreedyOne(t *testing.T) {
 	duration, err := time.ParseDuration(os.Getenv("MUSTER_SOAK_TENANTS"))
 	if err != nil {
-		t.Skip("make soak-tenants runs it")
+		t.Skip("make long TEST=soak-tenants runs it")
 	}
 	const limit, clients, loaders = 1024, 100, 2 // the limit in MiB
 	p := newCluster(t).add()

@@ -21,7 +21,7 @@ import (
 func TestMillionsOfWaitingMails(t *testing.T) {
 	contacts, err := strconv.Atoi(os.Getenv("MUSTER_WAITING_MAILS"))
 	if err != nil {
-		t.Skip("make waiting-mails runs it")
+		t.Skip("make long TEST=waiting-mails runs it")
 	}
 	const limit, unsubscribes, sent = 512, 50, 400_000 // the limit in MiB
 	box := &mailCounts{of: make([]uint8, contacts)}
@@ -84,7 +84,7 @@ func TestMillionsOfWaitingMails(t *testing.T) {
 func TestMillionsOfWaitingEvents(t *testing.T) {
 	contacts, err := strconv.Atoi(os.Getenv("MUSTER_WAITING_MAILS"))
 	if err != nil {
-		t.Skip("make waiting-mails runs it")
+		t.Skip("make long TEST=waiting-mails runs it")
 	}
 	const limit, unsubscribes = 768, 50 // the limit in MiB
 	box := &mailCounts{of: make([]uint8, contacts)}

@@ -59,7 +59,7 @@ func (r *realServers) Restore(store string) {
 func TestWorldOfProcesses(t *testing.T) {
 	histories := uint64(setting("MUSTER_WORLD_HISTORIES", 0, 0))
 	if histories == 0 {
-		t.Skip("make simulate-processes runs it")
+		t.Skip("make faults TEST=processes runs it")
 	}
 	first := testseed.Draw(t)
 	for _, nodes := range []int{1, 3} {

@@ -76,7 +76,7 @@ func buildWithPlants(t *testing.T) string {
 // TestPlantedFaultsAreCaught demands a violation of each plant's own law, in a history that passes without the plant.
 func TestPlantedFaultsAreCaught(t *testing.T) {
 	if *plantedAgainst == "" {
-		t.Skip("make simulate-plants runs it")
+		t.Skip("make faults TEST=planted runs it")
 	}
 	binary := buildWithPlants(t)
 	for _, p := range plants {

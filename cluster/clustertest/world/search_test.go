@@ -81,7 +81,7 @@ func TestSearchOfOpenRaces(t *testing.T) {
 // TestReplay prints what happens in one saved history, and fails on a violation. With -save it shortens the history instead.
 func TestReplay(t *testing.T) {
 	if *replayed == "" {
-		t.Skip("make replay-world runs it")
+		t.Skip("make simulate-world HISTORY=FILE runs it")
 	}
 	h := readHistory(t, *replayed)
 	e := &Explorer{Play: playVirtually, Shortening: *shortening, Folder: *failureFolder}

@@ -5,37 +5,65 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
 
 var (
-	makeTarget    = regexp.MustCompile(`(?m)^([a-z0-9-]+):`)
-	helpedTarget  = regexp.MustCompile(`(?m)^  ([a-z0-9-]+) +\S`)
-	targetInAPage = regexp.MustCompile("(?m)(?:`|^)make ([a-z0-9-]+)")
+	makeRule      = regexp.MustCompile(`(?m)^([a-z0-9-]+(?:\.[a-z0-9-]+)?):`)
+	listedName    = regexp.MustCompile(`(?m)^  ([a-z0-9-]+) +\S`)
+	targetInAPage = regexp.MustCompile("(?m)(?:`|^)make ([a-z0-9-]+)(?: (?:TEST|PART)=([a-z0-9-]+))?")
 )
 
-// TestMakeHelp holds that `make help` explains every target, and that the manual names no other.
-func TestMakeHelp(t *testing.T) {
-	root := filepath.Join("..", "..", "..")
-	makefile := readText(t, filepath.Join(root, "Makefile"))
-	explained := map[string]bool{}
-	for _, m := range helpedTarget.FindAllStringSubmatch(runIsolated(t, root, "make", "help"), -1) {
-		explained[m[1]] = true
+// listedByMake returns the names in the list that make prints, which may come with a failure.
+func listedByMake(t *testing.T, root string, args ...string) (names []string, err error) {
+	out, err := isolated(t, root, "make", args...).CombinedOutput()
+	for _, m := range listedName.FindAllStringSubmatch(string(out), -1) {
+		names = append(names, m[1])
 	}
-	for _, m := range makeTarget.FindAllStringSubmatch(makefile, -1) {
-		if !explained[m[1]] {
-			t.Errorf("make help leaves out %s; give the target a comment that begins with ##", m[1])
+	return names, err
+}
+
+func TestMakeHelpIsShort(t *testing.T) {
+	names, err := listedByMake(t, filepath.Join("..", "..", ".."), "help")
+	if err != nil || len(names) < 10 || len(names) > 17 {
+		t.Errorf("make help must list about fifteen targets, and lists %q: %v", names, err)
+	}
+}
+
+// TestMakeListsEverything holds that make explains every target and every choice of TEST or PART, and that the manual names no other.
+func TestMakeListsEverything(t *testing.T) {
+	root := filepath.Join("..", "..", "..")
+	explained, err := listedByMake(t, root, "help", "ALL=1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for target, parameter := range map[string]string{"long": "TEST", "faults": "TEST", "bench": "PART", "console-check": "PART"} {
+		choices, err := listedByMake(t, root, target, parameter+"=unknown")
+		if err == nil {
+			t.Errorf("make %s succeeds with an unknown %s", target, parameter)
+		}
+		for _, choice := range choices {
+			explained = append(explained, target+"."+choice)
+		}
+	}
+	for _, m := range makeRule.FindAllStringSubmatch(readText(t, filepath.Join(root, "Makefile")), -1) {
+		if !slices.Contains(explained, m[1]) {
+			t.Errorf("make does not list %s; give the rule a comment that begins with ##", m[1])
 		}
 	}
 	pages, err := filepath.Glob(filepath.Join(root, "docs", "*", "*.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, page := range append(pages, filepath.Join(root, "README.md"), filepath.Join(root, "CONTRIBUTING.md")) {
+	for _, page := range []string{"README.md", "CONTRIBUTING.md", "cmd/console/README.md"} {
+		pages = append(pages, filepath.Join(root, page))
+	}
+	for _, page := range pages {
 		for _, m := range targetInAPage.FindAllStringSubmatch(readText(t, page), -1) {
-			if !explained[m[1]] {
-				t.Errorf("%s names make %s, which is no target", page, m[1])
+			if !slices.Contains(explained, strings.TrimSuffix(m[1]+"."+m[2], ".")) {
+				t.Errorf("%s names %s, which the Makefile lacks", page, strings.TrimPrefix(m[0], "`"))
 			}
 		}
 	}
@@ -76,9 +104,9 @@ func TestSliceFollowsFromTheFiles(t *testing.T) {
 	}
 }
 
-// runIsolated runs a program in a folder. Of the environment it passes only PATH, so that neither the user's settings of git nor
+// isolated prepares a program to run in a folder. Of the environment it passes only PATH, so that neither the user's settings of git nor
 // those of a make that runs the tests apply.
-func runIsolated(t *testing.T, dir, program string, args ...string) string {
+func isolated(t *testing.T, dir, program string, args ...string) *exec.Cmd {
 	t.Helper()
 	if _, err := exec.LookPath(program); err != nil {
 		t.Skipf("SKIPPED: there is no %s here", program)
@@ -86,6 +114,13 @@ func runIsolated(t *testing.T, dir, program string, args ...string) string {
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Dir = dir
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH")}
+	return cmd
+}
+
+// runIsolated returns the output of an isolated program that must succeed.
+func runIsolated(t *testing.T, dir, program string, args ...string) string {
+	t.Helper()
+	cmd := isolated(t, dir, program, args...)
 	cmd.Stderr = t.Output()
 	out, err := cmd.Output()
 	if err != nil {

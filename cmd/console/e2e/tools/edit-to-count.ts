@@ -1,4 +1,4 @@
-// Measures the time from an edit in the builder to the new count on the screen: make bench-console.
+// Measures the time from an edit in the builder to the new count on the screen: make bench PART=console.
 import type { Page } from '@playwright/test';
 import { quoteName, records, textOf, type Client } from '../../src/api';
 import { builderLink, serverCount, shownCount } from '../clicks';

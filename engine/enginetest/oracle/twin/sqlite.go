@@ -11,7 +11,7 @@ import (
 func NeedSQLite(t testing.TB) {
 	t.Helper()
 	if !slices.Contains(sql.Drivers(), "sqlite") {
-		t.Skip("SKIPPED: it takes -tags sqlite, which make test-long gives")
+		t.Skip("SKIPPED: it takes -tags sqlite, which make long TEST=all gives")
 	}
 }
 
