@@ -12,6 +12,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+// FloorVersion is the oldest version of the cluster under which a node serves. Older logs and images are replayed by their old rules,
+// and raised to it before anything else is written. So only state machines and restores ever meet an older version.
+const FloorVersion = 14
+
 // firstOps are the operations of version 1 of the cluster. The list is released, and never changes.
 var firstOps = []Op{
 	OpCreateBase, OpDropBase, OpRenameBase, OpSetSchema, OpExtend, OpOpenLoad, OpAdvanceLoad, OpPutSegment, OpDropSegment, OpPublishSegment,

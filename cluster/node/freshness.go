@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -151,8 +152,10 @@ func (n *Node) SyncCatalogAsAsked(ctx context.Context) error {
 	d := consistency.Of(ctx).Demand()
 	b := consistency.BarrierOf(ctx)
 	begins := b != nil && !b.HasCatalog() && d.Level == consistency.Linearizable
-	if !begins || !(readBarrier{b, n}).begin(ctx) {
-		err := n.router.Retry(ctx, metaGroup, func() error { return n.catchUp(ctx, rpc.AllGroups[metaGroup:], []*replica.Group{n.meta}, nil, &d) })
+	if !begins || !(readBarrier{b, n}).begin(ctx) || n.checkFloor() != nil {
+		err := n.router.Retry(ctx, metaGroup, func() error {
+			return cmp.Or(n.catchUp(ctx, rpc.AllGroups[metaGroup:], []*replica.Group{n.meta}, nil, &d), n.checkFloor())
+		})
 		if err != nil {
 			return readRefusal(err)
 		}

@@ -173,7 +173,7 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 	if id == metaGroup { // the node cannot serve without it, so it waits for no data
 		receiveGate = nil
 	}
-	return replica.Config{
+	return n.withFloor(id, replica.Config{
 		Dir: n.groupDir(id), Name: id.String(), NodeID: n.replicaID(id), Peers: n.peers, Alone: alone, Join: !alone,
 		Reached: n.reachedBefore[datadir.ReachedKey(id.String(), n.replicaID(id))], Recover: n.cfg.Recover, Lost: n.losses.add,
 		ReceiveGate:  receiveGate,
@@ -184,7 +184,7 @@ func (n *Node) groupConfig(id groupID, sm replica.StateMachine) replica.Config {
 		Forgetful: func(other string, acknowledged, has uint64) { n.member.NoteForgetful(id, other, acknowledged, has) },
 		Syncs:     &n.syncs, Commits: &n.commits,
 		Lead: func(ctx context.Context) { n.lead(ctx, id) },
-	}
+	})
 }
 
 // closeGroups closes the replicas, the connections to other nodes and the data folder.

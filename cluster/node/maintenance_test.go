@@ -4,8 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -118,36 +116,6 @@ func TestIdleShardsWriteNothing(t *testing.T) {
 	u := &maintenance{n: n, ctx: t.Context(), due: map[shardRef]bool{{g, sch.Base}: true}}
 	if u.housekeep(); g.Reached() != before || len(u.due) != 0 {
 		t.Errorf("the log went from %v to %v, and %d shards stay due", before, g.Reached(), len(u.due))
-	}
-}
-
-// The release before cannot read settled blocks, nor the command that makes them.
-func TestEventsSettleOnlyAfterTheUpgrade(t *testing.T) {
-	dir := t.TempDir()
-	if err := datadir.WriteMarker(dir, datadir.Marker{Product: "muster", Format: datadir.FormatOf(catalog.VersionOfSettling - 1)}); err != nil {
-		t.Fatal(err)
-	}
-	n := open(t, Config{Dir: dir, ManualFinalize: true})
-	sch := withEvent(t, n, 1)
-	n.maintenance.stop()
-	ch := events(sch, 1000)
-	clear(ch.Parts[0].(*change.Track).Times)
-	if _, err := n.Write(t.Context(), sch, ch, Batch{}); err != nil {
-		t.Fatal(err)
-	}
-	at := shardRef{n.local(0), sch.Base}
-	isSettled := func() bool { return !at.group.sm.Shard(sch.Base).NeedsSettle(n.Clock(sch), storage.DefaultSettling()) }
-	u := &maintenance{n: n, ctx: t.Context(), due: map[shardRef]bool{at: true}}
-	u.housekeep()
-	if isSettled() {
-		t.Fatal("events are settled before the upgrade is finalized")
-	}
-	if _, err := n.Operate(t.Context(), Operation{Op: "finalize"}); err != nil {
-		t.Fatal(err)
-	}
-	u.housekeep()
-	if !isSettled() {
-		t.Error("a shard without further writes is not settled after the upgrade")
 	}
 }
 

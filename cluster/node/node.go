@@ -77,7 +77,7 @@ type Config struct {
 	// Cluster connects the node to others. Without it the node is alone.
 	Cluster *ClusterConfig
 	// ManualFinalize keeps the version of the cluster, and so the data format, until an operator raises it. Until then the
-	// previous release can still be started.
+	// previous release can still be started. An older version is raised to catalog.FloorVersion all the same.
 	ManualFinalize bool
 
 	// RestoreObserver makes the observer for the restore of a folder, which runs before ObserveWrites can be called.
@@ -101,6 +101,7 @@ type Node struct {
 	disk          *replica.DiskGuard
 	reached       *datadir.ReachedWriter
 	reachedBefore map[string]uint64 // the log index of each replica before this start, by datadir.ReachedKey
+	startsEmpty   bool              // the node is alone, and had no replica before this start
 	losses        losses
 
 	// The replicas.
@@ -164,7 +165,7 @@ type Node struct {
 }
 
 // Open recovers the node's groups. A node that is alone returns when they serve. A member of a cluster does not wait
-// for the others, and a new node waits until it is taken in.
+// for the others, unless its folder is below the floor (upgrade_floor.go). A new node waits until it is taken in.
 func Open(cfg Config) (*Node, error) {
 	if err := cfg.BackupSchedule.Check(cfg.Dir); err != nil {
 		return nil, err
@@ -299,6 +300,9 @@ func (n *Node) open() error {
 	if err := n.connect(); err != nil {
 		return err
 	}
+	if err := n.prepareFloor(); err != nil {
+		return err
+	}
 	// The handlers are registered before a group opens: a replica that comes to lead calls them at once, and the map has no lock.
 	n.serveCalls()
 	n.openBackups()
@@ -359,7 +363,7 @@ func (n *Node) Ready() error {
 		return err
 	}
 	if n.marker.InCluster() {
-		return cmp.Or(n.member.Ready(), n.delivery.Ready())
+		return cmp.Or(n.member.Ready(), n.checkFloor(), n.delivery.Ready())
 	}
 	var errs []error
 	for _, g := range n.replicas() {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -80,7 +81,7 @@ func (n *Node) SyncCatalog(ctx context.Context) error {
 	if n.network == nil {
 		return nil
 	}
-	if err := n.router.Retry(ctx, metaGroup, func() error { return n.meta.ReadIndex(ctx) }); err != nil {
+	if err := n.router.Retry(ctx, metaGroup, func() error { return cmp.Or(n.meta.ReadIndex(ctx), n.checkFloor()) }); err != nil {
 		return readRefusal(err)
 	}
 	return nil
@@ -98,7 +99,7 @@ func (n *Node) syncCatalogAsLeader(ctx context.Context, g *replica.Group) error 
 		if !leads {
 			return nil
 		}
-		return n.meta.ReadIndex(ctx)
+		return cmp.Or(n.meta.ReadIndex(ctx), n.checkFloor())
 	})
 	switch {
 	case !leads || err != nil && n.meta.Withdrawn():
@@ -119,5 +120,5 @@ func (n *Node) TrySyncCatalog(ctx context.Context) bool {
 	}
 	ctx, cancel := context.WithTimeout(ctx, trySyncTimeout)
 	defer cancel()
-	return n.meta.ReadIndex(ctx) == nil
+	return cmp.Or(n.meta.ReadIndex(ctx), n.checkFloor()) == nil
 }

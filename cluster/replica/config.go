@@ -69,13 +69,6 @@ type Image interface {
 	Release()
 }
 
-// VersionedImage is what an Image may be besides: one whose format depends on the version of the cluster.
-type VersionedImage interface {
-	// UseVersion is called before WriteTo with the group's version at the time of the image. Every program that knows that
-	// version must be able to read what is written.
-	UseVersion(version uint64)
-}
-
 // Config describes a group. Name and StateMachine are required.
 type Config struct {
 	// Dir is the group's own directory, created if missing. Empty means
@@ -141,6 +134,11 @@ type Config struct {
 	Limits         Limits
 	// Behaviours are those of the cluster's versions, from 1 on; default are all that this program knows.
 	Behaviours []Behaviour
+	// MinVersion is the oldest version of the cluster under which the group takes proposals. A new leader raises an older group to it
+	// before it Leads, so all nodes must know that version.
+	MinVersion uint64
+	// BeforeMinVersion is committed just before that raise, for a state machine with a version of its own. It may be applied twice.
+	BeforeMinVersion []Proposal
 
 	vfs  types.VFS       // file operations of the log; tests inject faults
 	meta types.MetaStore // segment list of the log; tests inject faults

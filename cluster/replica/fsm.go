@@ -357,9 +357,6 @@ func (m *machine) pinWith(snapshot func() (Image, error), producers *producerTab
 	if err != nil {
 		return nil, err
 	}
-	if versioned, ok := image.(VersionedImage); ok {
-		versioned.UseVersion(m.version.Load())
-	}
 	version := m.version.Load()
 	return &pinned{
 		image: image, index: m.applied, stamp: m.stamp, head: m.appendHead(nil, producers), term: m.term, config: m.configData, configIndex: m.config,

@@ -26,7 +26,6 @@ type Hasher interface {
 }
 
 // HashPin is a pinned state. Sum is called at most once, while later commands are applied; Release exactly once.
-// If it is a VersionedImage, it learns the version at the mark.
 type HashPin interface {
 	Sum(ctx context.Context) (uint64, error)
 	Release()
@@ -87,15 +86,13 @@ func (h *hashes) recent() []markedHash {
 func (g *Group) takeHashes(sm Hasher, index uint64, mark command.Mark) {
 	h := &g.hashes
 	h.record(markedHash{Index: index, Sum: sm.QuickHash()})
-	if mark != command.MarkStateHash || h.busy.Load() {
+	// Under an older version, the replicas of an older release may have hashed their state by other rules.
+	if mark != command.MarkStateHash || h.busy.Load() || g.Version() < g.cfg.MinVersion {
 		return
 	}
 	h.marked.Store(g.monotonic())
 	// The pin is taken here, between two commands, and hashed by sumPins, so that applying goes on.
 	if pin, err := sm.PinForHash(); err == nil {
-		if versioned, ok := pin.(VersionedImage); ok {
-			versioned.UseVersion(g.Version())
-		}
 		h.busy.Store(true)
 		h.pins <- markedPin{pin, index}
 	}

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -48,7 +49,7 @@ func (g *Group) beginLeading() (end func()) {
 		// The term is read before the mark is written. If leadership is lost and won again meanwhile, leadTerm names the old term, and
 		// Leads stays false until the new one has its own mark.
 		term := g.Term()
-		for err := g.commitFirstEntry(ctx); err != nil; err = g.commitFirstEntry(ctx) {
+		for err := g.commitFirstEntries(ctx); err != nil; err = g.commitFirstEntries(ctx) {
 			if !sleep(ctx, g.cfg.Limits.Heartbeat) {
 				return
 			}
@@ -67,19 +68,33 @@ func (g *Group) beginLeading() (end func()) {
 	}
 }
 
-// commitFirstEntry writes the mark that begins a leader's term, and waits until it is applied.
-func (g *Group) commitFirstEntry(ctx context.Context) error {
+// commitFirstEntries writes the mark that begins a leader's term, and raises a group that is below Config.MinVersion.
+func (g *Group) commitFirstEntries(ctx context.Context) error {
 	if !g.commitsAlone() { // the mark's stamp must not fall behind those of the last leader, whose clock may be ahead
 		if err := g.barrier(ctx); err != nil {
 			return err
 		}
 	}
-	f, err := g.submit(ctx, markProposal(command.MarkPlain))
+	// The version is known only once the mark is applied.
+	if err := g.commitBeforeLeading(ctx, markProposal(command.MarkPlain)); err != nil || g.Version() >= g.cfg.MinVersion {
+		return err
+	}
+	for _, p := range g.cfg.BeforeMinVersion {
+		if err := g.commitBeforeLeading(ctx, p); err != nil {
+			return err
+		}
+	}
+	return g.commitBeforeLeading(ctx, raiseProposal(g.cfg.MinVersion))
+}
+
+// commitBeforeLeading is Propose for a leader that does not count as one yet.
+func (g *Group) commitBeforeLeading(ctx context.Context, p Proposal) error {
+	f, err := g.submit(ctx, p)
 	if err != nil {
 		return err
 	}
-	_, err = f.Wait(ctx)
-	return err
+	res, err := f.Wait(ctx)
+	return cmp.Or(err, res.Err)
 }
 
 // Leads says whether this node leads the group and has applied what its leaders before it wrote.

@@ -65,12 +65,16 @@ func (g *Group) Raise(ctx context.Context, version uint64) error {
 	if version <= g.Version() {
 		return nil
 	}
-	f, err := g.propose(ctx, Proposal{Kind: command.KindMark, SchemaVersion: version, Critical: true})
+	f, err := g.propose(ctx, raiseProposal(version))
 	if err != nil {
 		return err
 	}
 	_, err = f.Wait(ctx)
 	return err
+}
+
+func raiseProposal(version uint64) Proposal {
+	return Proposal{Kind: command.KindMark, SchemaVersion: version, Critical: true}
 }
 
 // checkVersion returns an error that wraps command.ErrVersion for a version of the cluster that this program does not know.

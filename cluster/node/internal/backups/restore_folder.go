@@ -85,7 +85,8 @@ func newRestoration(ctx context.Context, store *backup.Store, m *backup.Manifest
 	if len(selected.History) > 0 {
 		extra[historyName], _ = json.Marshal(selected.History) // it has only texts and numbers
 	}
-	return &restoration{store: store, selected: selected, from: m, files: slices.Clone(m.Files), extra: extra, format: m.Format}, nil
+	format := max(m.Format, datadir.FloorFormat()) // the catalog may be written again, in today's encoding
+	return &restoration{store: store, selected: selected, from: m, files: slices.Clone(m.Files), extra: extra, format: format}, nil
 }
 
 // storedProtections returns the objects of a tenant for protectionsAfter. The catalog must be open.

@@ -1,6 +1,9 @@
 package datadir
 
-import "github.com/musterdb/muster/cluster/replica"
+import (
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/replica"
+)
 
 // NewestFormat returns the version of the data folder that this build writes and the newest it reads: of its layout, and
 // of all that lies in its logs and images. It rises with any of them, because a program that cannot read a
@@ -17,6 +20,9 @@ import "github.com/musterdb/muster/cluster/replica"
 // 15 before look-ups stored the types of their keys, 16 before event types declared batch labels and sources,
 // 17 before the catalog and the shards shared the rows of large tables, 18 before loads, sources and definitions were safe by default.
 func NewestFormat() int { return FormatOf(replica.NewestVersion()) }
+
+// FloorFormat returns the oldest format of a folder whose replicas are open.
+func FloorFormat() int { return FormatOf(catalog.FloorVersion) }
 
 // FirstFormat is the data format of version 1.
 const FirstFormat = 5

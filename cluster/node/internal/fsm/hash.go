@@ -48,11 +48,7 @@ func (m *Machine) PinForHash() (replica.HashPin, error) {
 type hashPins struct {
 	machine *Machine
 	byBase  map[schema.BaseID]*engine.Pin
-	version uint64 // of the cluster
 }
-
-// UseVersion implements replica.VersionedImage.
-func (pins *hashPins) UseVersion(version uint64) { pins.version = version }
 
 // Sum covers the contacts of all bases, with their attributes, events and objects.
 func (pins *hashPins) Sum(ctx context.Context) (sum uint64, err error) {
@@ -61,10 +57,6 @@ func (pins *hashPins) Sum(ctx context.Context) (sum uint64, err error) {
 	for base, pin := range pins.byBase {
 		if err := ctx.Err(); err != nil {
 			return 0, err
-		}
-		if pins.version < shardPartsVersion {
-			sum += hashInBase(base, storage.StateHash(pin.View()))
-			continue
 		}
 		hashes := cmp.Or(m.partHashes[base], new(storage.PartHashes))
 		sum += hashInBase(base, hashes.Sum(pin.View()))

@@ -12,7 +12,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
@@ -39,13 +38,9 @@ type groupImage struct {
 	lives   map[schema.BaseID]*live.Image
 	changed map[schema.BaseID]lastChange
 	logger  *slog.Logger
-	version uint64 // of the cluster: all nodes read the images of that version
 
 	largeShardBytes int64
 }
-
-// UseVersion implements replica.VersionedImage.
-func (img *groupImage) UseVersion(version uint64) { img.version = version }
 
 // Snapshot pins every shard.
 func (m *Machine) Snapshot() (replica.Image, error) {
@@ -79,11 +74,7 @@ func (img *groupImage) Release() {
 // WriteTo writes the image.
 func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
 	out := &replica.CountingWriter{To: w}
-	version := byte(imageVersion)
-	if img.version < catalog.VersionOfSharedTables {
-		version = 2
-	}
-	head := binary.LittleEndian.AppendUint32(append([]byte(imageName), '0'+version), uint32(len(img.dropped)))
+	head := binary.LittleEndian.AppendUint32(append([]byte(imageName), '0'+imageVersion), uint32(len(img.dropped)))
 	for _, base := range img.dropped {
 		head = binary.LittleEndian.AppendUint32(head, uint32(base))
 	}

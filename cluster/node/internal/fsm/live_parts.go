@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
@@ -25,16 +24,10 @@ func (img *groupImage) largeTableBytes() int64 {
 func (img *groupImage) writeLive(w io.Writer, base schema.BaseID) error {
 	state := img.lives[base]
 	part := replica.Part{Name: fmt.Sprint("live-", base), Changed: img.changed[base].live}
-	encode := func(w io.Writer) error {
-		_, err := w.Write(state.Encode())
-		return err
-	}
-	if img.version >= catalog.VersionOfSharedTables {
-		encode = func(w io.Writer) error { return writeWithLength(w, state.EncodeWithout(img.largeTableBytes())) }
-		if large := state.LargeTables(img.largeTableBytes()); len(large) > 0 {
-			part.Name += "-state"
-			return writeLiveInParts(w, base, part, encode, large)
-		}
+	encode := func(w io.Writer) error { return writeWithLength(w, state.EncodeWithout(img.largeTableBytes())) }
+	if large := state.LargeTables(img.largeTableBytes()); len(large) > 0 {
+		part.Name += "-state"
+		return writeLiveInParts(w, base, part, encode, large)
 	}
 	return replica.WritePart(w, part, func(w io.Writer) error { return writeShard(w, base, encode) })
 }

@@ -14,31 +14,14 @@ import (
 // defaultLargeShardBytes is Config.LargeShardBytes. A smaller shard is written faster as one file than as several.
 const defaultLargeShardBytes = 4 << 20
 
-// The first versions of the cluster whose programs read packed and shared dictionaries, sparse chunks of attributes, and
-// storage.ImageParts. From the last on, replicas also compare storage.PartHashes.
-const (
-	packedTextsVersion  = 5
-	sparseChunksVersion = 6
-	shardPartsVersion   = 13
-)
-
-// writeData writes the entry of a shard. An image may be sent to any node, so it has the newest encoding that the cluster's version
-// guarantees.
+// writeData writes the entry of a shard.
 func (img *groupImage) writeData(w io.Writer, base schema.BaseID, pin *engine.Pin) error {
 	name := fmt.Sprint("shard-", base)
-	write := storage.WritePlainImage
-	switch {
-	case img.version >= shardPartsVersion && pin.ShardBytes() >= img.largeShardBytes:
+	if pin.ShardBytes() >= img.largeShardBytes {
 		return writeInParts(w, name, base, pin.View())
-	case img.version >= shardPartsVersion:
-		write = storage.WriteImage
-	case img.version >= sparseChunksVersion:
-		write = storage.WriteUndividedImage
-	case img.version >= packedTextsVersion:
-		write = storage.WriteDenseImage
 	}
 	return replica.WritePart(w, replica.Part{Name: name, Changed: img.changed[base].data}, func(w io.Writer) error {
-		return writeShard(w, base, func(w io.Writer) error { return write(pin.View(), w) })
+		return writeShard(w, base, func(w io.Writer) error { return storage.WriteImage(pin.View(), w) })
 	})
 }
 

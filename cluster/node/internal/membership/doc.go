@@ -5,7 +5,8 @@
 //
 //  1. [New] reads the record of the node's past (record.go).
 //  2. [Member.Connect] opens the peer port. A member checks that its folder is no copy of a running node's (identity.go). A new node
-//     waits until it is taken in (join.go) or told to found a cluster (lobby.go).
+//     waits until it is taken in (join.go) or told to found a cluster (lobby.go). A member of a cluster that is too old to
+//     serve waits until all members run this release (upgrade.go).
 //  3. The node opens its replicas, and [Member.FollowCluster] starts the loops. Each node exchanges reports with every other one
 //     (reports.go), routes around cut links (links.go), and gives up leading when it is short of disk or memory (capacity.go,
 //     handover.go).

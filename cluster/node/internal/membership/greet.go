@@ -27,6 +27,8 @@ type greeting struct {
 	Challenge     bool     // the caller is verifying a run, so verifying the caller in turn would never end
 	Stage         stage    // of a node that is in no cluster
 	Reaches       []string // the addresses at which members answer it
+	Knows         uint64   // the newest version of the cluster; 0 from a program that has no floor
+	Format        int      // of its data folder; likewise
 }
 
 func (me *identity) greetingFor(node string) greeting {
@@ -37,6 +39,8 @@ func (me *identity) greetingFor(node string) greeting {
 		g.Stage = founding
 	}
 	g.Cluster = n.marker.ClusterID()
+	g.Knows = n.cfg.NewestVersion
+	g.Format = n.marker.Read().Format
 	g.Reaches, _ = me.addressesByAnswer()
 	return g
 }

@@ -97,7 +97,10 @@ func (e *bootstrap) settleIdentity() error {
 	hasData := e.hasData()
 	switch m := n.marker.Read(); {
 	case m.Member != nil:
-		return n.identity.checkMember(m.Member)
+		if err := n.identity.checkMember(m.Member); err != nil {
+			return err
+		}
+		return e.awaitUpgradeOfAll()
 		// An earlier start has decided to found a cluster. FinishFounding completes that.
 	case m.Founding > 0:
 		return nil
@@ -206,6 +209,9 @@ func (e *bootstrap) joinAt(ctx context.Context, address string) error {
 	joined, err := peer.CallAddress[joinRequest, joinResponse](ctx, n.network, address, joinCall, req)
 	if err != nil {
 		return fmt.Errorf("join through %s: %w", address, err)
+	}
+	if joined.Version < catalog.FloorVersion {
+		return errJoinedBelowFloor(joined)
 	}
 	return n.marker.Update(func(m *datadir.Marker) {
 		// An operator may have initialised this node while the call was under way, and that decision stands.

@@ -7,15 +7,25 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// correct brings the live segments of a base to the corrected rules of the cluster's version, if they are from before it.
+// correct brings the live segments of a base to the rules of the cluster's version. A base from an old release may lack all corrections.
 func (ls *liveSegments) correct(ctx context.Context, sch *schema.Schema) error {
-	if !live.Any(sch) || ls.derivation() < live.DerivationOfRounding {
+	if !live.Any(sch) {
 		return nil
 	}
-	d, err := ls.definitionsOf(ctx, sch)
-	if err != nil || !d.Uncorrected(ls.derivation()) {
-		return err
+	for range live.Corrections {
+		d, err := ls.definitionsOf(ctx, ls.node.newest(sch))
+		if err != nil || !d.Uncorrected(ls.derivation()) {
+			return err
+		}
+		if err := ls.correctOnce(ctx, sch); err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+// correctOnce makes the oldest correction that a base lacks.
+func (ls *liveSegments) correctOnce(ctx context.Context, sch *schema.Schema) error {
 	// The correction is silent, so what has moved ranks since their last refresh is recorded first. A failure is noted as a stall.
 	_ = ls.renewBoundaries(ctx, sch, func(*schema.Segment) bool { return true })
 	ls.renewing.Lock(sch.Base)
@@ -25,7 +35,7 @@ func (ls *liveSegments) correct(ctx context.Context, sch *schema.Schema) error {
 		return err
 	}
 	sch = ls.node.newest(sch)
-	d, err = ls.definitionsOf(ctx, sch)
+	d, err := ls.definitionsOf(ctx, sch)
 	if err != nil || !d.Uncorrected(ls.derivation()) {
 		return err
 	}
@@ -40,10 +50,7 @@ func (ls *liveSegments) correct(ctx context.Context, sch *schema.Schema) error {
 // boundaries makes up for what fails here.
 func (ls *liveSegments) correctAll(ctx context.Context) {
 	for _, sch := range ls.node.cat.Bases() {
-		var err error
-		for i := 0; i < live.Corrections && err == nil; i++ { // a base may lack all of them
-			err = ls.correct(ctx, sch)
-		}
+		err := ls.correct(ctx, sch)
 		if err == nil && sch.HasEventFeeds() { // their events get serials only under the newest derivation
 			err = ls.syncLive(ctx, sch, nil)
 		}
