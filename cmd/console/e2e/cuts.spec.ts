@@ -2,7 +2,7 @@
 import type { Locator, Page } from '@playwright/test';
 import { records, textOf, type Client } from '../src/api';
 import { createBase, dropIfThere, expect, settled } from './harness';
-import { button, earlierPlans, expectSoon, field, guard, mailChannel, people, pickFile, test } from './mailing';
+import { button, expectSoon, field, guard, mailChannel, people, pickFile, test } from './mailing';
 import { choose } from './reading';
 
 interface Action {
@@ -61,14 +61,6 @@ const ofReach = (place: string, ...given: string[]): Setting => ({
   place,
   probe: ['SELECT id FROM contacts WHERE REACHABLE BY mail ORDER BY id', 'id'],
 });
-const ofEarlier = (via: string): Setting => ({
-  given: (url) => [
-    ...earlierPlans(url),
-    `TRACK planned FOR contacts WHERE TRUE ID 'old' (campaign = 'old', held = FALSE, due = now() + 1d, via = '${via}')`,
-  ],
-  place: 'campaigns/report/old?',
-  probe: ["SELECT contact FROM planned WHERE via = 'mails' ORDER BY 1", 'contact'],
-});
 const ofFailed: Setting = {
   given: () => ['CREATE EVENT cart', 'CREATE TRIGGER welcome ON EVENT cart WITH (channel = mail)', "TRACK cart FOR 'a'"],
   place: 'triggers/saved/welcome?',
@@ -112,18 +104,6 @@ const actions: Record<string, Action> = {
     probe: ['SHOW CAMPAIGNS', 'at'],
     states: ["'2099-01-01 09:00'", "'2099-02-02 10:00'"],
     shows: /^Due 2099-02-02 10:00/,
-  },
-  'cancelling an earlier campaign': {
-    ...ofEarlier('mails'),
-    open: asking('Cancel the campaign…', 'Cancel the campaign'),
-    states: ['a,b', ''],
-    shows: 'There are no campaigns yet',
-  },
-  'resuming an earlier campaign': {
-    ...ofEarlier('paused: mails'),
-    open: asking('Resume…', 'Resume the campaign'),
-    states: ['', 'a,b'],
-    shows: 'Scheduled',
   },
   'starting a flow': {
     given: () => [],
@@ -264,17 +244,6 @@ const actions: Record<string, Action> = {
     declarations: 2,
     states: ['a,b', 'a,b,c'],
     shows: '3',
-  },
-  'recording who has agreed': {
-    ...ofReach('data/load?', 'ALTER CHANNEL mail CONSENT (TRUE)', "UPSERT CONTACT 'guest' SET email = 'guest@mail.example'"),
-    open: async (page) => {
-      await button(page, 'Record who has agreed…').click();
-      await page.getByRole('radio', { name: 'All but the guests' }).check();
-      return inDialog(page, 'Record their consent');
-    },
-    declarations: 2,
-    states: ['a,b,guest', 'a,b'],
-    shows: 'Choose a file',
   },
   'changing the consent': {
     ...ofReach('campaigns?', "UPSERT CONTACT 'b' SET opt_in = FALSE"),

@@ -1,21 +1,8 @@
 // A campaign from its draft to its end.
 import { records } from '../src/api';
 import { shownCount } from './clicks';
-import { createBase, dropIfThere, expect, expectAccessible, screenshots } from './harness';
-import {
-  button,
-  earlierPlans,
-  expectSoon,
-  field,
-  figure,
-  guard,
-  hoursAgo,
-  mailChannel,
-  people,
-  region,
-  saveAndSend,
-  test,
-} from './mailing';
+import { createBase, dropIfThere, expect, screenshots } from './harness';
+import { button, expectSoon, field, figure, guard, hoursAgo, mailChannel, people, region, saveAndSend, test } from './mailing';
 import { choose, hostileName, hostileNameShown } from './reading';
 
 test.afterEach(() => dropIfThere('BASE drafts'));
@@ -94,37 +81,4 @@ test('an A/B test and its winner mail everybody once, whoever else tries its nam
   await saveAndSend(page);
   await expectSoon(receiver.contacts, ids.toSorted());
   expect(receiver.accepted.at(-1)?.fields).toMatchObject({ campaign: "Ann's sale (rest)", variant: 'B' });
-});
-
-test('a campaign of an earlier console is seen, goes out once, and says when its trigger has given it up', async ({ page, receiver }) => {
-  const plan = (name: string, due: string, via: string) =>
-    `TRACK planned FOR contacts WHERE TRUE ID '${name}' (campaign = '${name}', held = id = 'c', due = ${due}, via = '${via}')`;
-  await createBase(
-    'drafts',
-    ...people('a', 'b', 'c'),
-    ...earlierPlans(receiver.url),
-    plan('Later', 'now() + 1d', 'mails'),
-    plan('Halted', 'now()', 'paused: mails'),
-  );
-  await page.goto('/#/campaigns?base=drafts');
-  await page.getByRole('row', { name: 'Paused' }).getByRole('link', { name: 'Halted' }).click();
-  await button(page, 'Resume…').click();
-  await button(page, 'Resume the campaign').click();
-  await expectSoon(receiver.contacts, ['a', 'b']);
-  await expect(page.getByRole('dialog')).toHaveCount(0);
-
-  await page.goto('/#/campaigns/report/Later?base=drafts');
-  await expect(region(page, 'Plan')).toContainText('Scheduled');
-  await expectAccessible(page);
-  await screenshots(page, 'campaign-earlier');
-  await page.getByRole('link', { name: 'mails', exact: true }).click();
-  await button(page, 'Pause').click();
-  await button(page, 'Resume…').click();
-  await choose(page, 'Go on', 'From now on');
-  await expect(page.getByRole('dialog')).toContainText(/This ends .*“Later”/);
-  await button(page, 'Resume').click();
-  await expect(page.getByRole('dialog')).toHaveCount(0);
-  await page.goBack();
-  await expect(region(page, 'Plan')).toContainText('Will not go out');
-  expect(receiver.contacts()).toEqual(['a', 'b']);
 });

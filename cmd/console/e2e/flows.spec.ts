@@ -51,19 +51,6 @@ test('a flow outlasts a reload, is drawn as one, and a change of its entry holds
   await screenshots(page, 'flow');
 });
 
-test('the separate steps of an earlier console name each other', async ({ page, receiver }) => {
-  await createBase(
-    'flows',
-    'CREATE EVENT cart',
-    ...['Cart', 'Cart (step 2)'].map((name) => `CREATE TRIGGER "${name}" ON EVENT cart POST '${receiver.url}'`),
-  );
-  await page.goto('/#/triggers/flow/Cart?base=flows');
-  await button(page, 'Pause').click();
-  await expect(button(page, 'Resume…')).toBeVisible();
-  await region(page, 'Separate steps').getByRole('link', { name: 'Cart (step 2)' }).click();
-  await expect(region(page, 'Separate steps')).toContainText('CartPaused');
-});
-
 test('a birthday begins and ends at each contact’s own midnight', async ({ page, receiver }) => {
   const zones = ['Pacific/Honolulu', 'America/Los_Angeles', 'Europe/Berlin', 'Asia/Kolkata', 'Asia/Tokyo', 'Pacific/Auckland'];
   zones.push('Pacific/Pago_Pago', 'Pacific/Chatham', 'Pacific/Kiritimati');

@@ -77,7 +77,6 @@ test('a file of addresses finds the contacts who have them, and says so first', 
   await choose(page, 'Column that names the contact', 'E-Mail');
   await choose(page, 'The rows', 'only update known contacts');
   await sayNoneAgreed(page);
-  await page.getByRole('checkbox', { name: 'Go on without the repair' }).check();
   await button(page, 'Load 3 rows, leave out 1').click();
   await expect(page.getByText('3 rows loaded')).toBeVisible();
   expect((await base.query('SELECT count(*), count(*) FILTER (WHERE opt_in) FROM contacts')).rows).toEqual([['3', '0']]);

@@ -60,13 +60,6 @@ export const people = (...ids: string[]): string[] =>
 
 export const mailChannel = (url?: string): string => `CREATE CHANNEL mail ADDRESS email CONSENT (opt_in)${url ? ` POST '${url}'` : ''}`;
 
-/** What earlier consoles made for their first campaign. */
-export const earlierPlans = (url: string): string[] => [
-  'CREATE EVENT planned (campaign TEXT, held BOOL, due TIMESTAMP, via TEXT) ID event_id',
-  'CREATE EVENT sent (campaign TEXT)',
-  `CREATE TRIGGER mails ON EVENT planned AFTER due WHERE NOT held AND via = 'mails' POST '${url}' WITH (channel = default, record = sent)`,
-];
-
 export async function pickFile(page: Page, text: string, name = 'people.csv'): Promise<void> {
   await page.locator('input[type=file]').setInputFiles({ name, mimeType: 'text/csv', buffer: Buffer.from(text) });
 }

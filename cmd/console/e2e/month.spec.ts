@@ -16,7 +16,7 @@ import {
   test,
   type Receiver,
 } from './mailing';
-import { cellsOf, choose } from './reading';
+import { choose } from './reading';
 
 test.afterEach(() => dropIfThere('BASE month'));
 
@@ -238,74 +238,12 @@ test('a shop that is connected beside a channel without consent is warned of', a
   await expect(region(page, 'Warnings')).toContainText('can reach customers who have not subscribed');
 });
 
-/** What the console of 0.2.0 made of a list, orders, a sign-up sheet, "everybody here has agreed" and "Create the contacts". */
-const ofEarlierConsole = [
-  'CREATE ATTRIBUTE "Email Address" TEXT PERSONAL',
-  'CREATE ATTRIBUTE "Email" TEXT PERSONAL',
-  ...['Ann', 'ben', 'cy', 'dee'].map(
-    (name) => `UPSERT CONTACT '${name}@example.com' SET "Email Address" = '${name}@example.com', "First Name" = '${name}'`,
-  ),
-  'CREATE CHANNEL mail ADDRESS "Email Address" CONSENT (TRUE)',
-  "UNSUBSCRIBE ADDRESS 'cy@example.com' FROM mail",
-  ...['ann', 'ben', 'gus'].map((name) => `TRACK purchase FOR '${name}@example.com'`),
-  `UPSERT CONTACT 'nora@example.com' SET "Email" = 'nora@example.com', "First Name" = 'Nora'`,
-  `UPSERT CONTACT 'dee@example.com' SET "Email" = 'dee@example.com', refused = TRUE`,
-  `UPSERT CONTACT '77' SET "Email" = 'otto@example.com'`,
-  `UPSERT CONTACT 'a0123456789abcdef01234567' SET "Email Address" = 'guest@example.com'`,
-  `UPSERT CONTACT '78' SET "Email Address" = 'pat@example.com', email_consent = 'pending'`,
-];
-
-test('a base that the console of 0.2.0 has made is repaired', async ({ page }) => {
-  const client = await createBase('month', ...ofEarlierConsole);
+test('a load says that a channel for service mail will reach its people', async ({ page }) => {
+  await createBase('month', ...people('ann'), 'CREATE CHANNEL receipts ADDRESS email CONSENT (TRUE)');
   await drop(page, 'orders.csv', 'Order ID,Email,Order date', '9,new@example.com,2026-12-01');
-  await expect(button(page, 'Create the contacts…')).toBeDisabled();
-  await guard(page, 'Go on without the repair').check();
   await button(page, 'Create the contacts…').click();
   await expect(page.getByRole('dialog')).toContainText('reaches these people whether they have agreed or not');
   await expect(page.getByRole('dialog')).not.toContainText('without consent to mail');
-
-  await page.goto('/#/campaigns?base=month');
-  await page.getByRole('link', { name: 'Go to the repair' }).click();
-  await expect(button(page, 'Fill in the addresses…')).toBeDisabled();
-  await screenshots(page, 'repair');
-  await button(page, 'Record who has agreed…').click();
-  await answer(page, 'All but the guests').check();
-  await button(page, 'Add condition').click();
-  await page.getByRole('combobox').fill('refused');
-  await page
-    .getByRole('option', { name: /^refused/i })
-    .first()
-    .click();
-  await expect(page.locator('dt + dd')).toHaveText(['5', '2']);
-  await expectAccessible(page);
-  await screenshots(page, 'repair-consent');
-  await submit(page, 'Record their consent');
-
-  await button(page, 'Fill in the addresses…').click();
-  await expect(page.getByRole('dialog')).toContainText('This gives 4 contacts');
-  await screenshots(page, 'repair-addresses');
-  await submit(page, 'Fill them in');
-  await button(page, 'Merge them…').click();
-  await expectSoon(() => cellsOf(page, 'The first of them'), [['ann@example.com', 'ann@example.com', 'Ann@example.com']]);
-  await screenshots(page, 'repair-merge');
-  await submit(page, 'Merge');
-  await expect(region(page, 'This base needs a repair')).toHaveCount(0);
-  expect(await reached(client)).toEqual(['ann', 'ben']);
-
-  await drop(page, 'fair.csv', 'Email,First Name', 'Nora@example.com,Nora');
-  await answer(page, 'All have agreed').check();
-  await load(page, 'Load 1 row');
-  expect(await column(client, `SELECT ${nameIn('"Email Address"')}, count(purchase), REACHABLE BY mail FROM contacts ORDER BY 1`)).toEqual([
-    'ann 1 true',
-    'ben 1 true',
-    'cy 0 false',
-    'dee 0 false',
-    'guest 0 false',
-    'gus 1 false',
-    'nora 0 true',
-    'otto 0 false',
-    'pat 0 false',
-  ]);
 });
 
 /** Subscribers who came by their addresses, and whose customer numbers a later file has left in an attribute. */

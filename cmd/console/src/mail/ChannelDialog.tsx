@@ -1,10 +1,10 @@
 import { useRef, useState } from 'react';
-import { quoteName, quoteText, textOf, useClient, useQuery, useRemote, type Change, type Client, type Schema, type Warning } from '../api';
+import { quoteName, quoteText, textOf, useQuery, useRemote, type Change, type Client, type Schema, type Warning } from '../api';
 import { Dialog, Loaded, Notice, Plain, Select, TextField, formatCount, formatNumber, useNames } from '../ui';
 import { CarryOver, carryOverIn } from './CarryOver';
 import { ChangeDialog } from './ChangeDialog';
 import { channelNamed, loadChannels, type Channel } from './channels';
-import { agreeing, firstStore, hasNotRefused, markAsService, needsNoConsent, ownAttributeOf } from './consent';
+import { agreeing, firstStore, hasNotRefused, needsNoConsent, ownAttributeOf } from './consent';
 import { ConsentFields, consentText, type Consent } from './ConsentFields';
 import { GuardSwitch, SendingHours } from './GuardSwitch';
 import { QuotaInput, including } from './inputs';
@@ -102,7 +102,7 @@ function consentOfLoads({ attributes }: Schema): Consent {
 }
 
 function Form({ stored, isFirst, consent, schema, channels, onClose }: Props & Opened) {
-  const [names, { base }, { attributes }] = [useNames(), useClient(), schema];
+  const [names, { attributes }] = [useNames(), schema];
   const [onlyEmail, secondEmail] = attributes.filter(({ name, type }) => type === 'TEXT' && /mail[ _-]?(address)?$/i.test(name));
   const [draft, setDraft] = useState<Draft>({
     name: isFirst ? 'mail' : '',
@@ -125,10 +125,7 @@ function Form({ stored, isFirst, consent, schema, channels, onClose }: Props & O
   const counted = draft.consent.kind === 'everybody' ? everybody.where : draft.consent.kind === 'service' ? '' : condition;
   const agreed = useQuery(counted ? `SELECT count(*) FILTER (WHERE ${counted}) AS agreed, count(*) FROM contacts` : null);
   const show = (dialogs: typeof remaining) => (dialogs.length > 0 ? setRemaining(dialogs) : onClose());
-  const finish = () => {
-    if (draft.consent.kind === 'service' && consent.kind !== 'service') markAsService(base, nameOf(draft));
-    show([...(getsSecret(draft, stored) ? ['secret' as const] : []), ...refusedElsewhere.current]);
-  };
+  const finish = () => show([...(getsSecret(draft, stored) ? ['secret' as const] : []), ...refusedElsewhere.current]);
   const takesWarning = (warning: Warning) => {
     const isTaken = carryOverIn(warning) !== undefined;
     if (isTaken) refusedElsewhere.current.push(warning);

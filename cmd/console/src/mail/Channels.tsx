@@ -1,25 +1,10 @@
 import { useState } from 'react';
-import { textOf, useAccess, useClient, useQuery } from '../api';
-import {
-  Button,
-  Card,
-  ContactsLink,
-  LinkButton,
-  Loaded,
-  Notice,
-  Plain,
-  Table,
-  formatNumber,
-  href,
-  useNames,
-  useRoute,
-  visible,
-} from '../ui';
+import { textOf, useAccess, useQuery } from '../api';
+import { Button, Card, ContactsLink, Loaded, Notice, Plain, Table, formatNumber, useNames, visible } from '../ui';
 import type { TableColumn } from '../ui';
 import { ChannelDialog } from './ChannelDialog';
 import { channelNamed, reachableBy, useChannels, type Channel } from './channels';
 import { Condition } from './Condition';
-import { unexplained } from './consent';
 import './mail.css';
 import { triggerLink, useTriggers } from './triggers';
 
@@ -63,21 +48,6 @@ export function ConsentQuestion() {
   );
 }
 
-/** Leads to the repair of a channel that mails all who come later. The page Data has that repair itself. */
-function WithoutConsent({ channels }: { channels: Channel[] }) {
-  const [{ base }, { page }, mayRepair] = [useClient(), useRoute(), useAccess().can('define', 'export', 'ingest')];
-  const [channel] = unexplained(base, channels);
-  if (!channel || !mayRepair || page === 'data') return null;
-  return (
-    <Notice tone="warning">
-      <div>
-        The channel “<Plain>{channel.name}</Plain>” needs no consent, so it also reaches every guest and everybody who comes later.
-      </div>
-      <LinkButton href={href(['data', 'load'])}>Go to the repair</LinkButton>
-    </Notice>
-  );
-}
-
 /** The declared channels, or the question for the first. */
 export function Channels() {
   const [channels, names, mayDeclare] = [useChannels(), useNames(), useAccess().can('define', 'export')];
@@ -111,7 +81,6 @@ export function Channels() {
   return (
     <>
       <ConsentQuestion />
-      <WithoutConsent channels={channels.data ?? []} />
       <Loaded remote={channels}>
         {(all) =>
           all.length > 0 && (

@@ -11,7 +11,6 @@ const states: Record<string, [Tone, string]> = {
   sending: ['good', 'Sending'],
   done: ['neutral', 'Done'],
   cancelled: ['neutral', 'Cancelled'],
-  lost: ['bad', 'Will not go out'],
 };
 
 /** The state of a trigger or a campaign. */

@@ -60,12 +60,3 @@ export function agreeing(attribute: string, where: string): string[] {
   const name = quoteName(attribute);
   return [`CREATE ATTRIBUTE IF NOT EXISTS ${name} BOOL`, `UPDATE contacts SET ${name} = TRUE WHERE ${name} IS NULL AND ${where}`];
 }
-
-// The server cannot tell service mail from a newsletter without consent, so the browser keeps what the user has said of a channel.
-const serviceKey = (base: string, channel: string) => `muster.service.${JSON.stringify([base, channel])}`;
-
-export const markAsService = (base: string, channel: string): void => localStorage.setItem(serviceKey(base, channel), 'yes');
-
-/** The channels that need no consent, and of which the user has not said that they are for service mail. */
-export const unexplained = (base: string, all: Channel[]): Channel[] =>
-  all.filter((channel) => needsNoConsent(channel) && localStorage.getItem(serviceKey(base, channel.name)) === null);

@@ -135,7 +135,7 @@ function storedTriggers(answer: Answer): Stored[] {
   }));
 }
 
-export const loadTriggers = async (client: Client, signal?: AbortSignal): Promise<Stored[]> =>
+const loadTriggers = async (client: Client, signal?: AbortSignal): Promise<Stored[]> =>
   storedTriggers(await client.query('SHOW TRIGGERS', { signal }));
 
 /** With `isAsked` false nothing is asked, as for a caller without the role export. */

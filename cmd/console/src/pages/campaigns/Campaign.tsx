@@ -13,7 +13,6 @@ import { useRising } from '../../mail/useRising';
 import { Button, Card, ContactsLink, ErrorNote, Figures, LinkButton, Loaded, Notice, Page, Plain } from '../../ui';
 import { formatNumber, formatTime, href, sentence } from '../../ui';
 import { dialogs } from './dialogs';
-import { EarlierPlan } from './EarlierPlan';
 import { Links } from './Links';
 import { Outlook, useOutlook } from './Outlook';
 import { DownloadRecipients } from './Recipients';
@@ -37,7 +36,6 @@ export function CampaignPage({ name }: { name: string }) {
           <Definition campaign={campaign} />
         </div>
       )}
-      {campaigns.data && !campaign && <EarlierPlan name={name} />}
       {campaigns.data && (!campaign || campaign.row.sent_at) && <Results name={name} campaign={campaign} />}
     </Page>
   );

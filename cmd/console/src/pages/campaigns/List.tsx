@@ -5,7 +5,6 @@ import { AssignEvents } from '../../mail/AssignEvents';
 import { useCampaigns } from '../../mail/campaigns';
 import { Channels } from '../../mail/Channels';
 import { DaysField, campaignLink, useDays } from '../../mail/days';
-import { useEarlier } from '../../mail/earlier';
 import { byLastMail, useResultColumns } from '../../mail/numbers';
 import { StateBadge } from '../../mail/StateBadge';
 import { Button, Card, Empty, ErrorNote, LinkButton, Loaded, Page, Plain, Select, Table, TextField } from '../../ui';
@@ -33,13 +32,12 @@ function joinedByName(rows: Row[]): Row[] {
 }
 
 export function List() {
-  const [stored, earlier] = [useCampaigns(), useEarlier()];
+  const stored = useCampaigns();
   const period = usePeriod();
   const statement = `REPORT CAMPAIGNS WITH (since = ${period.since}, within = ${useDays()}d, ${byLastMail})`;
   const report = useQuery(statement);
   // Campaigns can be opened and stopped without waiting for the report.
   const known = joinedByName([
-    ...(earlier.data ?? []).map(({ name, state, recipients, lastDue }) => ({ name, state, recipients: String(recipients), due: lastDue })),
     ...(stored.data ?? []).map(({ name, state, row }) => ({
       name,
       state,
@@ -68,11 +66,10 @@ export function List() {
       <ConsentApart hasLink />
       <Card statement={statement}>
         <Campaigns all={all} statement={statement} />
-        <Loaded remote={{ ...report, error: stored.error ?? earlier.error ?? report.error }}>
+        <Loaded remote={{ ...report, error: stored.error ?? report.error }}>
           {() =>
             all.length === 0 &&
-            stored.data &&
-            earlier.data && (
+            stored.data && (
               <Empty title={known.length > 0 ? 'No campaign was sent in this period' : 'There are no campaigns yet'}>
                 {period.id !== 'all' && 'For older ones, choose a longer period. '}
                 {known.length === 0 && 'If your data has mails already, say under “Assign events” which event is a mail that was sent.'}

@@ -19,28 +19,6 @@ import { countText, useWaiting, waitingText } from './waiting';
 /** A delay that is shorter is the usual time of a request. */
 const notableLagSeconds = 5;
 
-const sendsPlans = ({ on }: Definition) => on.kind === 'event' && on.event === 'planned';
-
-/** Earlier consoles made a flow of separate triggers, which only their names tie together. */
-function EarlierSteps({ name, all }: { name: string; all: Stored[] }) {
-  const flowOf = (step: string) => step.replace(/ \(step \d+\)$/, '');
-  const others = all.filter(({ definition }) => definition.name !== name && flowOf(definition.name) === flowOf(name));
-  if (others.length === 0) return null;
-  return (
-    <Card title="Separate steps">
-      <Notice tone="warning">These are triggers of their own. A pause or a change of this one leaves them as they are.</Notice>
-      {others.map(({ definition, state }) => (
-        <div key={definition.name} className="row">
-          <a href={triggerLink(definition.name)}>
-            <Plain>{definition.name}</Plain>
-          </a>
-          <StateBadge state={state} />
-        </div>
-      ))}
-    </Card>
-  );
-}
-
 /** The page of a stored trigger. */
 export function Trigger({ trigger, all }: { trigger: Stored; all: Remote<Stored[]> }) {
   const mayChange = useAccess().can('define', 'export');
@@ -52,7 +30,7 @@ export function Trigger({ trigger, all }: { trigger: Stored; all: Remote<Stored[
   const error = pause.error ?? resend.error ?? all.error;
   const entry = (label: string, dialog: keyof typeof dialogs) => ({ label, onAction: () => setOpen(dialog) });
   const more = [
-    ...(sendsPlans(definition) ? [] : [{ label: 'Duplicate', onAction: () => navigate(triggerLink(name, 'duplicate')) }]),
+    { label: 'Duplicate', onAction: () => navigate(triggerLink(name, 'duplicate')) },
     ...(on.kind === 'segment' && on.direction !== 'left' ? [entry('Send to all current members…', 'SendToMembers')] : []),
     ...(definition.receiver.startsWith('kafka:') || followsChannel(definition) ? [] : [entry('New signing secret…', 'NewSecret')]),
     entry('Delete…', 'Delete'),
@@ -85,7 +63,6 @@ export function Trigger({ trigger, all }: { trigger: Stored; all: Remote<Stored[
       <Unchecked only={name} />
       <div className="with-side">
         <div className="stack">
-          <EarlierSteps name={name} all={all.data ?? []} />
           <Activity trigger={trigger} />
           {definition.steps.length > 0 && <Flow definition={definition} />}
           <Failed trigger={trigger}>
@@ -98,7 +75,7 @@ export function Trigger({ trigger, all }: { trigger: Stored; all: Remote<Stored[
               </div>
             )}
           </Failed>
-          {!sendsPlans(definition) && <Report trigger={trigger} />}
+          <Report trigger={trigger} />
           <Held trigger={trigger} />
         </div>
         <div className="stack">
@@ -117,7 +94,6 @@ function Activity({ trigger }: { trigger: Stored }) {
   const zone = useZone();
   const { error, errorAt, lagSeconds, skipped } = trigger;
   const waiting = useWaiting(trigger);
-  const hasPlans = sendsPlans(trigger.definition);
   const { on } = trigger.definition;
   const isChecked = on.kind === 'event' && on.where !== '';
   const figures = [
@@ -132,15 +108,6 @@ function Activity({ trigger }: { trigger: Stored }) {
       {(waiting.count ?? 0) < (trigger.waiting ?? 0) && (
         <p className="muted">
           “Waiting” leaves out the events that lack the properties asked for. They are listed below, and send nothing.
-        </p>
-      )}
-      {hasPlans && (
-        <p className="muted">
-          It hands over the mails of{' '}
-          <a className="contacts-link" href={href(['campaigns'])}>
-            campaigns
-          </a>
-          , which have their own results. “Held back” includes hold-outs, and cancelled, moved or paused plans once their time has come.
         </p>
       )}
       {(lagSeconds ?? 0) >= notableLagSeconds && <Notice>The next message has been ready for {formatDuration(`${lagSeconds}s`)}.</Notice>}

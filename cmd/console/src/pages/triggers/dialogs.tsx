@@ -1,12 +1,10 @@
 // What can be done to a stored trigger, each after a question.
 import { useState } from 'react';
 import { quoteName, textOf, useQuery } from '../../api';
-import { isUnderWay } from '../../mail/campaigns';
 import { ChangeDialog } from '../../mail/ChangeDialog';
-import { useEarlier } from '../../mail/earlier';
 import { SecretDialog, newSecret } from '../../mail/Secret';
 import { triggerIs, type Stored } from '../../mail/triggers';
-import { Loaded, Notice, Plain, Select, formatCount, href, navigate } from '../../ui';
+import { Loaded, Plain, Select, formatCount, href, navigate } from '../../ui';
 import { TestRequest } from './TestRequest';
 import { useWaiting } from './waiting';
 
@@ -19,24 +17,6 @@ const starts = [
   { id: 'stop', label: 'Where it stopped', clause: '', effect: 'It sends what waits, and all that has happened during the pause.' },
   { id: 'now', label: 'From now on', clause: ' FROM NOW', effect: 'It gives up all that is not sent yet, also what waits or has failed.' },
 ] as const;
-
-/** Names the campaigns of an earlier console whose mails wait in a trigger. */
-function EndedCampaigns({ trigger }: { trigger: string }) {
-  return (
-    <Loaded remote={useEarlier()}>
-      {(all) => {
-        const names = all.filter((one) => one.trigger === trigger && isUnderWay(one)).map(({ name }) => `“${name}”`);
-        return (
-          names.length > 0 && (
-            <Notice tone="warning">
-              <Plain>{`This ends what is left of the campaigns ${names.join(', ')}.`}</Plain>
-            </Notice>
-          )
-        );
-      }}
-    </Loaded>
-  );
-}
 
 function Resume({ trigger, onClose }: Props) {
   const { name } = trigger.definition;
@@ -57,7 +37,6 @@ function Resume({ trigger, onClose }: Props) {
         </p>
       )}
       <Select label="Go on" options={starts} value={start?.id ?? null} onChange={setChosen} description={start?.effect} />
-      {chosen === 'now' && <EndedCampaigns trigger={name} />}
     </ChangeDialog>
   );
 }
@@ -99,7 +78,6 @@ function Delete({ trigger: { definition }, onClose }: Props) {
       onDone={() => navigate(href(['triggers']))}
     >
       <p>It sends nothing more, and what waits or has failed is given up. It forgets who has had a message.</p>
-      <EndedCampaigns trigger={definition.name} />
     </ChangeDialog>
   );
 }

@@ -11,9 +11,9 @@ export default function TriggersPage() {
   const [place, name = '', action] = useRoute().path;
   const mayChange = useAccess().can('define', 'export');
   if (place === 'new' && mayChange) return <NewTrigger />;
-  if (place !== 'saved' && place !== 'flow') return <List />;
-  // Each place asks anew, so that a form never begins with an older definition.
-  return <One key={`${place} ${action} ${name}`} name={name} action={mayChange ? action : undefined} />;
+  if (place !== 'saved') return <List />;
+  // Each action asks anew, so that a form never begins with an older definition.
+  return <One key={`${action} ${name}`} name={name} action={mayChange ? action : undefined} />;
 }
 
 function One({ name, action }: { name: string; action: string | undefined }) {

@@ -6,6 +6,7 @@ import { Bar, Button, Card, FirstSteps, Notice, Plain, formatBytes, formatCount,
 import { Agreed } from './Agreed';
 import { Columns, type Marks } from './Columns';
 import { copiedColumn, type Progress } from './copy';
+import { Duplicates } from './Duplicates';
 import { Ended } from './Ended';
 import { isPersonalName } from './guess';
 import { LeftOutOptOuts } from './LeftOutOptOuts';
@@ -14,8 +15,6 @@ import { PlanForm } from './PlanForm';
 import { Preview } from './Preview';
 import { Obstacle } from './Questions';
 import { ReadingOptions } from './ReadingOptions';
-import { harms, useFaults } from './repair/faults';
-import { Repair } from './repair/Repair';
 import { copyStatement, type Manner } from './statement';
 import { Suppression } from './Suppression';
 import { useLoad } from './useLoad';
@@ -40,16 +39,12 @@ export function LoadFile({ schema, isFirst }: { schema: Schema; isFirst: boolean
         <ChosenFile key={chosen.plan ? 'orders' : 'file'} {...chosen} schema={schema} onChoose={setChosen} />
       ) : (
         <>
-          <BaseRepair schema={schema} />
+          <Duplicates schema={schema} />
           <FileChooser isOfUnsubscribed={isOfUnsubscribed} onChoose={(file) => setChosen(file && { file, isOfUnsubscribed })} />
         </>
       )}
     </>
   );
-}
-
-function BaseRepair({ schema }: { schema: Schema }) {
-  return <Repair found={useFaults(schema)} schema={schema} />;
 }
 
 function FileChooser({ isOfUnsubscribed, onChoose }: { isOfUnsubscribed: boolean; onChoose: (file?: File) => void }) {
@@ -89,7 +84,6 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
   const planning = usePreview(file, schema, given, load !== undefined);
   const { sample, plan, previewed, last, pending, error } = planning;
   const marks = useMarks(plan);
-  const faults = useFaults(schema);
   const [applied, setApplied] = useState<string[]>([]);
   const optOuts = { file, applied, onApplied: (statement: string) => setApplied([...applied, statement]) };
 
@@ -108,7 +102,7 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
     const goOn = () => start({ ...load.job, manner: { ...load.job.manner, again: false } });
     return (
       <>
-        <Repair found={faults} schema={schema} />
+        <Duplicates schema={schema} />
         {!!load.result?.rejected && <LeftOutOptOuts {...optOuts} plan={load.job.plan} schema={load.job.schema} />}
         <Ended file={file} load={load} onGoOn={goOn} onBack={forget} onChoose={onChoose} />
       </>
@@ -134,7 +128,6 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
   );
   return (
     <>
-      <Repair found={faults} schema={schema} />
       <Card title={given ? 'The orders of these lines' : file.name} aside={aside}>
         {planning.earlierFile !== undefined && (
           <Notice>
@@ -156,7 +149,7 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
         <ReadingOptions options={planning.options} onChange={planning.setOptions} ofEvents={plan !== undefined && plan.event !== null} />
       </Card>
       {plan && <Agreed plan={plan} onChange={planning.setPlan} asking={planning.asking} />}
-      {(pending || faults.pending) && (
+      {pending && (
         <Card>
           <Reading label="Reading" progress={planning.progress} />
         </Card>
@@ -172,7 +165,7 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
       {previewed && !previewed.error && previewed.result.rejected > 0 && (
         <LeftOutOptOuts {...optOuts} plan={previewed.plan} schema={schema} />
       )}
-      {previewed && sample && !faults.pending && (
+      {previewed && sample && (
         <Preview
           previewed={previewed}
           file={file}
@@ -180,7 +173,6 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
           schema={schema}
           channels={planning.channels}
           lacksAnswer={planning.asking.isOpen}
-          needsRepair={faults.data !== undefined && harms(faults.data, previewed.plan)}
           statementOf={(manner) => copyStatement(file.name, previewed.plan, schema, manner)}
           onLoad={(manner) => begin(previewed.plan, manner)}
           onChange={planning.setPlan}

@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import { useAccess, type Schema } from '../../../api';
 import type { Channel } from '../../../mail/channels';
-import { Button, Card, Checkbox, Figures, Notice, Plain, Select, formatCount, formatNumber, useNames } from '../../../ui';
+import { Button, Card, Figures, Notice, Plain, Select, formatCount, formatNumber, useNames } from '../../../ui';
 import { OtherCapitals } from '../../contacts/OtherCapitals';
 import { copiedColumn, type Copied } from './copy';
 import { asEvents, guessEventName, timeColumn, type Sample } from './guess';
@@ -24,8 +24,6 @@ interface PreviewProps {
   channels: Channel[];
   /** The question of consent is open. */
   lacksAnswer: boolean;
-  /** The base has a fault by which these rows would be mailed, or be made a second time. */
-  needsRepair: boolean;
   statementOf: (manner: Manner) => string;
   onChange: (plan: Plan) => void;
   onAnswer: (...options: Option[]) => void;
@@ -36,25 +34,18 @@ type Sending = 'send' | 'silent';
 
 /** What a dry run has found: a question, an error, or what the load meets. */
 export function Preview(props: PreviewProps) {
-  const { previewed, file, schema, channels, lacksAnswer, needsRepair, statementOf, onChange, onAnswer, onLoad } = props;
+  const { previewed, file, schema, channels, lacksAnswer, statementOf, onChange, onAnswer, onLoad } = props;
   const [sending, setSending] = useState<Sending | null>(null);
-  const [skipsRepair, setSkipsRepair] = useState(false);
   const [ignoresIds, setIgnoresIds] = useState(false);
   const { plan, result, error, readdressed } = previewed;
   if (error) return <Obstacle error={error} onAnswer={onAnswer} />;
-  const isUnsafe = (needsRepair && !skipsRepair) || (readdressed !== undefined && !ignoresIds);
+  const isUnsafe = readdressed !== undefined && !ignoresIds;
   const strangers = <Strangers previewed={previewed} file={file} schema={schema} channels={channels} isDisabled={isUnsafe} />;
-  const repair = needsRepair && (
-    <Checkbox isSelected={skipsRepair} onChange={setSkipsRepair}>
-      Go on without the repair that is offered above
-    </Checkbox>
-  );
   const isKeyNew = newKeyOf(plan, schema) !== undefined;
   if (isKeyNew && plan.event !== null && result.stored > 0) {
     return (
       <Card title="What the load does" aside="the file is not loaded yet">
         {strangers}
-        {repair}
       </Card>
     );
   }
@@ -79,7 +70,6 @@ export function Preview(props: PreviewProps) {
         <Rejections result={result} file={file} statement={statementOf(trial)} />
         <Notes result={result} onAnswer={onAnswer} />
         {triggers.length > 0 && <Triggers triggers={triggers} value={sending} onChange={setSending} />}
-        {repair}
         <div className="row">
           <Button variant="primary" isDisabled={!hasWork || isBlocked} onPress={() => onLoad(manner)}>
             {stored === 0 && plan.orders ? 'Make orders of the stored lines' : `Load ${formatCount(stored, 'row')}`}

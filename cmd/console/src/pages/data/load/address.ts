@@ -27,7 +27,7 @@ export const isEmail = (value: string): string => `${value} MATCHES ${quoteText(
 /** The condition that a contact's id is an address, or the hash that create_missing has made of one. */
 export const lacksOwnId = `(${isEmail('id')} OR id MATCHES '^a[0-9a-f]{24}$')`;
 
-export const storedTexts = (schema: Schema): Attribute[] => schema.attributes.filter(({ type, computed }) => type === 'TEXT' && !computed);
+const storedTexts = (schema: Schema): Attribute[] => schema.attributes.filter(({ type, computed }) => type === 'TEXT' && !computed);
 
 export async function loadAddressing(client: Client, schema: Schema, mayFindBy: MayFindBy, signal: AbortSignal): Promise<Addressing> {
   const channels = await loadChannels(client, signal);

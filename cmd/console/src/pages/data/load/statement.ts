@@ -199,9 +199,3 @@ export function strangersStatement(fileName: string, plan: Plan, schema: Schema,
 export function sampleStatement(fileName: string, options: Option[]): string {
   return statementOf('contacts', fileName, [], options, { dryRun: true });
 }
-
-/** Gives contacts that lack it the address from a file with the columns id and address. */
-export function addressesStatement(fileName: string, attribute: string, manner: Manner): string {
-  const options = [{ name: 'ids', value: 'exact' }, ...['only_existing', 'only_empty'].map((name) => ({ name, value: 'true' }))];
-  return statementOf('contacts', fileName, ['id = id', `${quoteName(attribute)} = address`], options, manner);
-}
