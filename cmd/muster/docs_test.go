@@ -29,6 +29,7 @@ var docsThatRun = []string{
 	"docs/reference/objects.md", "docs/reference/segments.md", "docs/reference/writes.md", "docs/reference/erasure.md", "docs/reference/sends.md",
 	"docs/reference/channels.md", "docs/how-to/undo-an-unsubscribe.md",
 	examples + "backups.md", examples + "exports.md", examples + "loads.md", examples + "queries.md", examples + "routes.md", examples + "types-of-columns.md", examples + "watch.md",
+	examples + "upgrade.md",
 }
 
 // examples is the folder of the examples that are only tests. They are written as pages are, and the manual does not show them.
@@ -255,6 +256,7 @@ func TestDocsShowStatementsThatRun(t *testing.T) {
 	for _, part := range []struct{ page, from, example string }{
 		{"docs/how-to/load-files.md", "## Migrate from another tool", "exports.md"},
 		{"docs/tutorial/for-sql-users.md", "", "queries.md"},
+		{"docs/how-to/upgrade.md", "", "upgrade.md"},
 	} {
 		page, example := part.page, part.example
 		_, text, _ := strings.Cut(readPage(t, "../../"+page), part.from)

@@ -45,6 +45,11 @@ func indexOf(t *testing.T, page []section, title string) int {
 	return i
 }
 
+func rollingUpgrade(t *testing.T) section {
+	page := sectionsOf(t, "upgrade.md")
+	return page[indexOf(t, page, "Upgrade a cluster")]
+}
+
 var (
 	commandBlock = regexp.MustCompile("(?s)```sh run\n(.*?)```\n(?:```(text|text about)\n(.*?)```)?")
 	digits       = regexp.MustCompile(`[0-9]+`)
@@ -71,10 +76,10 @@ func (m *machines) follow(sections ...section) {
 // TestHandbookHasNoCommandsThatAreNotRun holds in the gate that the tests below see all of the pages.
 func TestHandbookHasNoCommandsThatAreNotRun(t *testing.T) {
 	handbook := sectionsOf(t, "run-a-cluster.md")
-	for _, title := range []string{"Set up three machines", "Back up every night", "Upgrade", "Restore the cluster"} {
+	for _, title := range []string{"Set up three machines", "Back up every night", "Restore the cluster"} {
 		indexOf(t, handbook, title)
 	}
-	for _, s := range append(handbook, sectionsOf(t, "manage-certificates.md")...) {
+	for _, s := range slices.Concat(handbook, sectionsOf(t, "manage-certificates.md"), []section{rollingUpgrade(t)}) {
 		if len(commandBlock.FindAllString(s.text, -1)) != strings.Count(s.text, "```sh")+strings.Count(s.text, "```console") {
 			t.Errorf("%s has a block of commands that is not marked `sh run`", s.title)
 		}
@@ -129,6 +134,7 @@ func TestHandbook(t *testing.T) {
 	}
 	w := m.startClients()
 	m.follow(page[serving:restore]...)
+	m.follow(rollingUpgrade(t))
 	m.follow(sectionsOf(t, "manage-certificates.md")...)
 	w.check()
 	w.wantNone(w.failedTwice)
@@ -162,7 +168,6 @@ done`
 
 func TestHandbookUpgradesTheReleaseBefore(t *testing.T) {
 	onlyInNamespaces(t)
-	page := sectionsOf(t, "run-a-cluster.md")
 	m := startMachines(t, currentBinary(t), "db1", "db2", "db3")
 	m.pack(releasedBinary(t, "MUSTER_BINARY_BEFORE_ZONES", releaseBeforeZones), "1")
 	m.shell(oldCluster)
@@ -170,7 +175,7 @@ func TestHandbookUpgradesTheReleaseBefore(t *testing.T) {
 	w := m.startClients()
 	w.awaitVersion(2)
 	time.Sleep(10 * time.Second) // of writes that the new release has to read
-	m.follow(page[indexOf(t, page, "Upgrade")])
+	m.follow(rollingUpgrade(t))
 	w.awaitVersion(replica.NewestVersion())
 	time.Sleep(10 * time.Second) // and of writes under the new version
 	w.check()
