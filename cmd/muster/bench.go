@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/dustin/go-humanize"
 
 	"github.com/musterdb/muster/bench"
 	"github.com/musterdb/muster/bench/gen"
@@ -68,7 +69,7 @@ func (c *benchCmd) Run(ctx context.Context, to streams) error {
 	if c.ByHand {
 		command += " --by-hand"
 	}
-	chart.Title = fmt.Sprintf("Median time from text to answer, %s contacts", render.Thousands(int64(c.Contacts)))
+	chart.Title = fmt.Sprintf("Median time from text to answer, %s contacts", humanize.Comma(int64(c.Contacts)))
 	return bench.Publish(c.Page, command, said.String(), chart)
 }
 
@@ -100,7 +101,7 @@ func (c *benchCmd) measure(ctx context.Context, io streams) (*bench.Chart, error
 	if err := c.files(ctx, io, cfg, files); err != nil {
 		return nil, err
 	}
-	fmt.Fprintf(io.out, "%s contacts; %s\n\n", render.Thousands(int64(c.Contacts)), bench.Machine())
+	fmt.Fprintf(io.out, "%s contacts; %s\n\n", humanize.Comma(int64(c.Contacts)), bench.Machine())
 	if !c.Keep {
 		if err := os.RemoveAll(data); err != nil {
 			return nil, err

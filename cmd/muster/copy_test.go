@@ -447,7 +447,7 @@ func TestOutputFile(t *testing.T) {
 	muster(t, exitOK, "query", "--url", s.url, "--base", "shop", "-o", os.DevNull, "-c", "COUNT")
 	mustSay(t, muster(t, exitUsage, "query", "--url", s.url, "-o", s.dir, "-c", "SHOW BASES"), "folder")
 	mustSay(t, muster(t, exitUsage, "query", "--url", s.url, "-o", filepath.Join(s.dir, "no", "x"), "-c", "SHOW BASES"), "folder that exists")
-	if left, _ := filepath.Glob(filepath.Join(s.dir, ".*.part")); len(left) > 0 {
+	if left, _ := filepath.Glob(filepath.Join(s.dir, ".*")); len(left) > 0 {
 		t.Errorf("left behind: %v", left)
 	}
 }

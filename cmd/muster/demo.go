@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/musterdb/muster/bench/shop"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
@@ -53,7 +55,7 @@ const (
 // Run makes the shop, starts the server, does what was asked, and leaves nothing behind.
 func (c *demoCmd) Run(ctx context.Context, io streams) (err error) {
 	if c.Contacts < 1 || c.Contacts > mostDemo || c.Rate < 0 || c.Rate > mostDemoRate {
-		return usagef("the demo has 1 to %s contacts, of whom 0 to %s a second come by", render.Thousands(mostDemo), render.Thousands(mostDemoRate))
+		return usagef("the demo has 1 to %s contacts, of whom 0 to %s a second come by", humanize.Comma(mostDemo), humanize.Comma(mostDemoRate))
 	}
 	if c.Nodes < 1 || c.Nodes > mostDemoNodes {
 		return usagef("the demo has 1 to %d nodes", mostDemoNodes)
@@ -115,7 +117,7 @@ func (c *demoCmd) fill(ctx context.Context, svc *api.Service, cfg shop.Config, i
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(io.err, "A shop with %s contacts and what they did in 400 days is in memory after %s.\n", render.Thousands(int64(c.Contacts)), time.Since(begin).Round(10*time.Millisecond))
+	fmt.Fprintf(io.err, "A shop with %s contacts and what they did in 400 days is in memory after %s.\n", humanize.Comma(int64(c.Contacts)), time.Since(begin).Round(10*time.Millisecond))
 	return nil
 }
 

@@ -16,11 +16,3 @@ func makeDir(dir string) error {
 	}
 	return nil
 }
-
-// writeFile writes a small file in one step.
-func writeFile(path, text string) error {
-	if err := os.WriteFile(path+".tmp", []byte(text), 0o644); err != nil {
-		return err
-	}
-	return os.Rename(path+".tmp", path)
-}

@@ -8,6 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+	"github.com/google/renameio/v2"
+
 	"github.com/musterdb/muster/bench/gen"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/render"
@@ -71,7 +74,7 @@ func (c *genCmd) Run(ctx context.Context, io streams) error {
 		return err
 	}
 	fmt.Fprintf(io.err, "%s rows written to %s; load them with: muster query --base BASE -f %s\n",
-		render.Thousands(rows), c.Out, filepath.Join(c.Out, loadScript))
+		humanize.Comma(rows), c.Out, filepath.Join(c.Out, loadScript))
 	return nil
 }
 
@@ -165,5 +168,5 @@ func (o outputs) commit(path, text string) error {
 			return err
 		}
 	}
-	return writeFile(path, text)
+	return renameio.WriteFile(path, []byte(text), 0o644, renameio.WithTempDir(filepath.Dir(path)))
 }

@@ -46,7 +46,7 @@ func (o *output) commit() error {
 	err := o.Flush()
 	switch {
 	case o.temp != nil && err != nil:
-		err = errors.Join(err, o.temp.Abort())
+		err = errors.Join(err, o.temp.Cleanup())
 	case o.temp != nil:
 		err = o.temp.Commit()
 	case o.file != nil:
@@ -65,5 +65,5 @@ func (o *output) abort() error {
 	if o.temp == nil {
 		return o.commit()
 	}
-	return o.temp.Abort()
+	return o.temp.Cleanup()
 }

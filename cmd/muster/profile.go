@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/google/renameio/v2"
 )
 
 const defaultProfile = "default"
@@ -77,16 +79,16 @@ func (p *profile) save(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(filepath.Dir(path), ".new-*")
+	f, err := renameio.TempFile(filepath.Dir(path), path)
 	if err != nil {
 		return err
 	}
 	enc := json.NewEncoder(f)
 	enc.SetIndent("", "  ")
-	if err := errors.Join(enc.Encode(p), f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
+	if err = enc.Encode(p); err == nil {
+		err = f.CloseAtomicallyReplace()
 	}
-	return os.Rename(f.Name(), path)
+	return errors.Join(err, f.Cleanup())
 }
 
 // hasServers says whether all of some URLs are the profile's.

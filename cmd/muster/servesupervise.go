@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 	"time"
 
+	"github.com/coreos/go-systemd/v22/daemon"
+
 	"github.com/musterdb/muster/cluster/server"
-	"github.com/musterdb/muster/cmd/internal/systemd"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -37,7 +39,6 @@ type supervisor struct {
 	done  chan struct{}
 
 	serving *serving
-	manager systemd.Manager
 	serveStep
 	progress   startProgress
 	lastStatus string
@@ -51,7 +52,7 @@ type serveStep struct {
 }
 
 func supervise(s *serving, hangups <-chan os.Signal) *supervisor {
-	v := &supervisor{steps: make(chan serveStep), done: make(chan struct{}), serving: s, manager: systemd.FromEnvironment()}
+	v := &supervisor{steps: make(chan serveStep), done: make(chan struct{}), serving: s}
 	go v.run(hangups)
 	return v
 }
@@ -68,7 +69,7 @@ func (v *supervisor) stop() {
 func (v *supervisor) run(hangups <-chan os.Signal) {
 	defer close(v.done)
 	var ticks <-chan time.Time
-	if v.manager != "" {
+	if os.Getenv("NOTIFY_SOCKET") != "" {
 		ticks = time.Tick(superviseEvery)
 	}
 	for {
@@ -92,8 +93,8 @@ func (v *supervisor) run(hangups <-chan os.Signal) {
 
 func (v *supervisor) reload() {
 	if v.progress.done { // else the end of the reload would be taken for that of the start
-		v.notify(systemd.Reloading)
-		defer v.notify(systemd.Ready)
+		v.notify(daemon.SdNotifyReloading)
+		defer v.notify(daemon.SdNotifyReady)
 	}
 	v.serving.reloader.reload()
 }
@@ -101,13 +102,14 @@ func (v *supervisor) reload() {
 // report tells the manager what has changed.
 func (v *supervisor) report() {
 	status, waits := v.status()
+	statusLine := "STATUS=" + status
 	switch {
 	case v.phase == stopping && status != v.lastStatus:
-		v.notify(systemd.Stopping, systemd.Status(status))
+		v.notify(daemon.SdNotifyStopping, statusLine)
 	case v.progress.ends(v.phase == answering, waits, time.Now()):
-		v.notify(systemd.Ready, systemd.Status(status))
+		v.notify(daemon.SdNotifyReady, statusLine)
 	case status != v.lastStatus:
-		v.notify(systemd.Status(status))
+		v.notify(statusLine)
 	}
 	v.lastStatus = status
 }
@@ -136,7 +138,7 @@ func (v *supervisor) status() (text string, waits bool) {
 
 // notify logs the first of a row of failures. The server goes on without a manager.
 func (v *supervisor) notify(assignments ...string) {
-	err := v.manager.Notify(assignments...)
+	_, err := daemon.SdNotify(false, strings.Join(assignments, "\n"))
 	if err != nil && !v.failing {
 		v.serving.logger.Warn("the service manager of NOTIFY_SOCKET cannot be told the state, so it may wait for the start without end", "err", err)
 	}

@@ -207,7 +207,7 @@ func (f *File) Abort() {
 	if f.temp == nil {
 		return
 	}
-	_ = f.temp.Abort()
+	_ = f.temp.Cleanup()
 	f.temp = nil
 	if f.err == nil {
 		f.err = errors.New("the file was given up")

@@ -2,15 +2,17 @@ package tabular
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
+
+	"github.com/google/renameio/v2"
 )
 
 // Replacement replaces a file atomically. It is written under a temporary name in the same folder, synced, and then renamed.
 type Replacement struct {
-	*os.File
+	*renameio.PendingFile
 	path string      // where it goes; the name is followed if it is a symbolic link
 	old  fs.FileInfo // of the file that is there; nil: none
 }
@@ -26,13 +28,7 @@ func Replace(path string) (*Replacement, error) {
 	if old, err := os.Stat(path); err == nil {
 		r.old, rights = old, 0o600 // nobody sees it before it has the rights of the old one
 	}
-	for i := range 100 { // O_EXCL takes no name that is there
-		name := fmt.Sprintf(".%s.%d-%d.part", filepath.Base(path), os.Getpid(), i)
-		r.File, err = os.OpenFile(filepath.Join(filepath.Dir(path), name), os.O_RDWR|os.O_CREATE|os.O_EXCL, rights)
-		if !errors.Is(err, fs.ErrExist) {
-			break
-		}
-	}
+	r.PendingFile, err = renameio.NewPendingFile(path, renameio.WithPermissions(rights), renameio.WithTempDir(filepath.Dir(path)))
 	return r, err
 }
 
@@ -53,23 +49,40 @@ func followed(path string) (string, error) {
 
 // Commit syncs the file, renames it, and syncs its folder. If it fails before the rename, the old file stays.
 func (r *Replacement) Commit() error {
-	err := r.Sync()
+	var err error
 	if r.old != nil {
 		keepOwner(r.File, r.old)
-		err = errors.Join(err, r.Chmod(r.old.Mode().Perm()))
+		err = r.Chmod(r.old.Mode().Perm())
 	}
-	err = errors.Join(err, r.Close())
 	if err == nil {
-		err = os.Rename(r.Name(), r.path)
+		err = r.CloseAtomicallyReplace()
 	}
 	if err != nil {
-		_ = os.Remove(r.Name())
+		_ = r.Cleanup()
 		return err
 	}
 	return syncFolder(filepath.Dir(r.path))
 }
 
-// Abort removes what was written.
-func (r *Replacement) Abort() error {
-	return errors.Join(r.Close(), os.Remove(r.Name()))
+// keepOwner gives a file the owner and group of the one that it replaces, as far as the user may.
+func keepOwner(f *os.File, old fs.FileInfo) {
+	if st, ok := old.Sys().(*syscall.Stat_t); ok {
+		_ = f.Chown(int(st.Uid), int(st.Gid))
+	}
+}
+
+// syncFolder makes the names in a folder durable. Some file systems of networks know no such thing.
+func syncFolder(path string) error {
+	dir, err := os.Open(path)
+	if errors.Is(err, fs.ErrPermission) { // one may write into a folder that one may not read
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	err = dir.Sync()
+	if errors.Is(err, syscall.EINVAL) || errors.Is(err, syscall.ENOTSUP) {
+		err = nil
+	}
+	return errors.Join(err, dir.Close())
 }

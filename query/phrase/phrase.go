@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
@@ -158,12 +160,7 @@ func Counted(n uint64, what string) string {
 }
 
 // Thousands writes a count with a comma between groups of three digits.
-func Thousands(n int64) string {
-	if n < 1000 {
-		return fmt.Sprint(n)
-	}
-	return fmt.Sprintf("%s,%03d", Thousands(n/1000), n%1000)
-}
+func Thousands(n int64) string { return humanize.Comma(n) }
 
 // EventKind says what the rows of a type are called: event or object.
 func EventKind(ev *schema.EventType) string {

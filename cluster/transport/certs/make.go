@@ -20,6 +20,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/musterdb/muster/cluster/internal/durable"
 )
 
 // The parts of a set; each is the files NAME.crt and NAME.key. Peers have an authority of their own, because whoever
@@ -221,9 +223,8 @@ func replaceFile(path string, content []byte, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(content)
-	if err := errors.Join(err, f.Chmod(mode), f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
+	if err := f.Chmod(mode); err != nil {
+		return errors.Join(err, f.Close(), os.Remove(f.Name()))
 	}
-	return os.Rename(f.Name(), path)
+	return durable.Publish(f, content, path)
 }

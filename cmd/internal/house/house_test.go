@@ -44,6 +44,8 @@ var onlyImporters = map[string]struct {
 	"github.com/jackc/pgx":                  {[]string{"cluster/server/pgd", "cluster/intake/load/internal/pgsource", "cluster/flightd", "bench/frontends", "bench/previous", "cluster/server", "cluster/clustertest/scenario", "cluster/clustertest/waystest"}, "it has the messages of PostgreSQL's protocol; COPY, the scripts, the matrix of roles, the benchmark and the tests of ports are its clients"},
 	"google.golang.org/protobuf":            {[]string{"cluster/flightd"}, "the messages of Flight SQL"},
 	"github.com/mmcloughlin/avo":            {[]string{"storage/kernel/asm"}, "it writes assembly; nothing that runs needs it"},
+	"github.com/google/renameio":            {[]string{"engine/tabular", "cmd"}, "it leaves files of random names after a crash, so the data folder uses cluster/internal/durable"},
+	"github.com/coreos/go-systemd":          {[]string{"cmd/muster"}, "only the program talks to its service manager"},
 	"github.com/prometheus":                 {[]string{"cluster/httpd", "cluster/api"}, "metrics leave by the HTTP frontend"},
 }
 
@@ -51,6 +53,8 @@ var onlyImporters = map[string]struct {
 // are as plain as the standard library.
 var everywhere = []string{
 	"github.com/apache/arrow/go/v17",
+	"github.com/dustin/go-humanize",
+	"github.com/google/uuid",
 	"github.com/klauspost/compress",
 	"github.com/zeebo/xxh3",
 	"golang.org/x/",

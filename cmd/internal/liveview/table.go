@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cmd/internal/render"
 )
@@ -124,7 +126,7 @@ func (t *table) local(at time.Time, layout string) string {
 }
 
 func (t *table) totals() string {
-	text := fmt.Sprintf("%s entered, %s left", render.Thousands(t.entered), render.Thousands(t.left))
+	text := fmt.Sprintf("%s entered, %s left", humanize.Comma(t.entered), humanize.Comma(t.left))
 	if t.view.stmt.Start {
 		text = render.Counted(t.listed+t.entered-t.left, "member") + ", " + text
 	}
@@ -134,7 +136,7 @@ func (t *table) totals() string {
 		text += " as of " + t.local(t.asOf, time.TimeOnly)
 	}
 	if t.hidden > 0 {
-		text += fmt.Sprintf(" (%s not shown)", render.Thousands(t.hidden))
+		text += fmt.Sprintf(" (%s not shown)", humanize.Comma(t.hidden))
 	}
 	return text
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/dustin/go-humanize"
 	"github.com/rivo/uniseg"
 )
 
@@ -23,7 +24,7 @@ func (t *Table) Expanded(w io.Writer, o Options) error {
 		if i == first && first+last < t.rows {
 			fmt.Fprintf(out, "%s\n", o.Style.Paint(Dim, fmt.Sprintf("%s %s %s", g.more, Counted(t.rows-first-last, "more row"), g.more)))
 		}
-		title := strings.Repeat(g.across, 2) + " " + Thousands(row+1) + " "
+		title := strings.Repeat(g.across, 2) + " " + humanize.Comma(row+1) + " "
 		title += strings.Repeat(g.across, max(2, width+12-Width(title)))
 		fmt.Fprintf(out, "%s\n", o.Style.Paint(Dim, title))
 		t.values(out, o, row, names, width)

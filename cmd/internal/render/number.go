@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
+	"github.com/dustin/go-humanize"
 )
 
 // Counted writes a number of things: 1 row, 2 rows.
@@ -12,11 +13,8 @@ func Counted(n int64, what string) string {
 	if n != 1 {
 		what += "s"
 	}
-	return Thousands(n) + " " + what
+	return humanize.Comma(n) + " " + what
 }
-
-// Thousands writes a number with a comma between groups of three digits.
-func Thousands(n int64) string { return grouped(itoa(n)) }
 
 // grouped puts a comma between groups of three digits of a number's whole part.
 func grouped(text string) string {

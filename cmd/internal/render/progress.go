@@ -5,6 +5,8 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize"
 )
 
 // Progress draws how far long work has come: on a terminal one line that is drawn anew, elsewhere a
@@ -55,7 +57,7 @@ func (p *Progress) Update(rows, done, total int64) {
 func (p *Progress) line(now time.Time, rows, done, total int64) string {
 	spent := now.Sub(p.begin)
 	speed := float64(rows) / spent.Seconds()
-	text := fmt.Sprintf("%s rows, %s rows/s", Thousands(rows), Thousands(int64(speed)))
+	text := fmt.Sprintf("%s rows, %s rows/s", humanize.Comma(rows), humanize.Comma(int64(speed)))
 	if total <= 0 || done <= 0 {
 		return text
 	}

@@ -117,9 +117,9 @@ func FuzzHarmless(f *testing.F) {
 	})
 }
 
-func TestThousands(t *testing.T) {
+func TestGrouped(t *testing.T) {
 	for n, want := range map[int64]string{0: "0", 999: "999", 1000: "1,000", -1000: "-1,000", -999: "-999", 1234567: "1,234,567", -1 << 63: "-9,223,372,036,854,775,808"} {
-		if got := Thousands(n); got != want {
+		if got := grouped(itoa(n)); got != want {
 			t.Errorf("%d: %s, want %s", n, got, want)
 		}
 	}

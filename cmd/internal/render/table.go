@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
+	"github.com/dustin/go-humanize"
 )
 
 // Limits of what is drawn, which is for people: everything else has formats.
@@ -46,7 +47,7 @@ func (t *Table) Draw(w io.Writer) error {
 func (t *Table) Summary(o Options) string {
 	text := Counted(t.rows, "row")
 	if first, last := t.shown(o); first+last < t.rows {
-		text += fmt.Sprintf(" (%s shown)", Thousands(first+last))
+		text += fmt.Sprintf(" (%s shown)", humanize.Comma(first+last))
 	}
 	return text
 }

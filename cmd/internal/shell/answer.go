@@ -11,6 +11,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
+	"github.com/dustin/go-humanize"
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/intake/load"
@@ -247,7 +248,7 @@ func (s *Shell) again(format string) error {
 		return err
 	}
 	if !s.last.table.Whole() {
-		s.note("only the first %s of %s are kept here; \\export writes them all", render.Thousands(render.KeepRows), render.Counted(s.last.table.Rows(), "row"))
+		s.note("only the first %s of %s are kept here; \\export writes them all", humanize.Comma(render.KeepRows), render.Counted(s.last.table.Rows(), "row"))
 	}
 	return nil
 }

@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/musterdb/muster/cluster/intake/load"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/cmd/internal/session"
@@ -94,7 +96,7 @@ func (s *Shell) exportAgain(ctx context.Context, file string, zone *calendar.Zon
 	s.session.Dialect = s.last.dialect
 	stmt, err := s.session.Parse(text)
 	if err != nil {
-		return wrong("ask a SELECT", "only an answer to a SELECT can be exported when it has more than %s rows", render.Thousands(render.KeepRows))
+		return wrong("ask a SELECT", "only an answer to a SELECT can be exported when it has more than %s rows", humanize.Comma(render.KeepRows))
 	}
 	return s.carryOut(ctx, text, stmt)
 }

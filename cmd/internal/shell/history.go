@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/google/renameio/v2"
+
 	"github.com/musterdb/muster/query/complete"
 )
 
@@ -126,8 +128,5 @@ func (h *history) rewrite() {
 	for _, e := range h.entries {
 		b.Write(encodeEntry(e))
 	}
-	temp := h.path + ".tmp"
-	if os.WriteFile(temp, b.Bytes(), 0o600) == nil {
-		_ = os.Rename(temp, h.path)
-	}
+	_ = renameio.WriteFile(h.path, b.Bytes(), 0o600, renameio.WithTempDir(filepath.Dir(h.path)))
 }

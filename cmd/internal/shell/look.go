@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow/ipc"
+	"github.com/dustin/go-humanize"
 
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/query/ast"
@@ -51,7 +52,7 @@ func thousands(text string) string {
 	if _, err := fmt.Sscan(text, &n); err != nil {
 		return text
 	}
-	return render.Thousands(n)
+	return humanize.Comma(n)
 }
 
 // inventory returns what is in the base: its schema, how many contacts there are, as it is shown, and how many

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
@@ -85,7 +87,7 @@ func (s *Shell) rowLimit(_ context.Context, args []string) error {
 	}
 	switch s.set.rows {
 	case allRows:
-		s.note("all rows of a table are drawn, up to %s", render.Thousands(render.KeepRows))
+		s.note("all rows of a table are drawn, up to %s", humanize.Comma(render.KeepRows))
 	case 0:
 		s.note("as many rows of a table are drawn as fit the window, up to %d", mostRows)
 	default:

@@ -2,9 +2,12 @@ package describe
 
 import (
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/dustin/go-humanize"
 
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/query/ast"
@@ -187,13 +190,7 @@ func plural(n uint64, what string) string {
 }
 
 // number formats a number with commas between the thousands.
-func number(n uint64) string {
-	s := strconv.FormatUint(n, 10)
-	for i := len(s) - 3; i > 0; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
-}
+func number(n uint64) string { return humanize.Comma(int64(min(n, math.MaxInt64))) }
 
 func size(n uint64) string {
 	switch {

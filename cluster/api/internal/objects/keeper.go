@@ -86,11 +86,3 @@ func Constant(sch *schema.Schema, clock int64, e plan.Expr) (schema.Value, error
 func ColumnError(column string, err error) error {
 	return answer.Failure(fmt.Errorf("%s: %w", column, err))
 }
-
-// counted returns a number with its noun: "1 value", "2 values".
-func counted(n uint64, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
-}

@@ -34,7 +34,7 @@ type ListResult struct {
 
 // String returns the result as a message.
 func (r ListResult) String() string {
-	return "list " + r.List + " " + protocol.Defined(r.Replaced, r.DryRun) + " with " + counted(r.Values, "value") + r.Triggers.Text(r.DryRun)
+	return "list " + r.List + " " + protocol.Defined(r.Replaced, r.DryRun) + " with " + phrase.Counted(r.Values, "value") + r.Triggers.Text(r.DryRun)
 }
 
 // CreateList runs CREATE LIST with values. The form with a file is run by the client, which uploads the rows.

@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/google/uuid"
+
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
@@ -49,9 +51,9 @@ func PlanRestore(m *backup.Manifest, base *string, voters int, nodes []PlannedNo
 	}
 	members := make([]placement.Node, len(nodes))
 	for i, n := range nodes {
-		members[i] = placement.Node{ID: datadir.NewUUID(), Name: n.Name, Address: n.Address, Zone: n.Zone}
+		members[i] = placement.Node{ID: uuid.NewString(), Name: n.Name, Address: n.Address, Zone: n.Zone}
 	}
-	t, err := placement.Spread(datadir.NewUUID(), voters, members)
+	t, err := placement.Spread(uuid.NewString(), voters, members)
 	if err != nil {
 		return nil, err
 	}

@@ -2,7 +2,6 @@ package datadir
 
 import (
 	"cmp"
-	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +10,8 @@ import (
 	"reflect"
 	"sync"
 	"sync/atomic"
+
+	"github.com/google/uuid"
 
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/durable"
@@ -94,7 +95,7 @@ func (f *MarkerFile) Open(dir string, recover bool) (err error) {
 	return f.Update(func(m *Marker) {
 		m.Product = "muster"
 		m.Format = max(cmp.Or(m.Format, NewestFormat()), FirstFormat)
-		m.Node = cmp.Or(m.Node, NewUUID())
+		m.Node = cmp.Or(m.Node, uuid.NewString())
 	})
 }
 
@@ -145,15 +146,6 @@ func (f *MarkerFile) Update(edit func(*Marker)) error {
 	// The copy is published only now that it is on disk.
 	f.content.Store(&next)
 	return nil
-}
-
-// NewUUID returns a random UUID.
-func NewUUID() string {
-	var b [16]byte
-	_, _ = rand.Read(b[:])  // never fails
-	b[6] = b[6]&0x0f | 0x40 // version 4
-	b[8] = b[8]&0x3f | 0x80 // the variant of RFC 9562
-	return fmt.Sprintf("%x-%x-%x-%x-%x", b[:4], b[4:6], b[6:8], b[8:10], b[10:])
 }
 
 // ReadMarker makes or checks the data folder: it must be empty, or one of ours of a version that this

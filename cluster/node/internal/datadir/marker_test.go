@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/google/uuid"
 )
 
 func TestDataDir(t *testing.T) {
@@ -18,7 +20,7 @@ func TestDataDir(t *testing.T) {
 		}
 		ids[m.Read().Node] = true
 	}
-	if id := NewUUID(); len(ids) != 1 || ids[id] || len(id) != 36 {
+	if id := uuid.NewString(); len(ids) != 1 || ids[id] || len(id) != 36 {
 		t.Errorf("the node was called %v, another %s", ids, id)
 	}
 	for name, c := range map[string]struct{ text, want string }{

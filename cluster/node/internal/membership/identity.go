@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/transport/peer"
@@ -56,7 +58,7 @@ var (
 // open reads what the folder remembers.
 func (me *identity) open() {
 	n := me.node
-	me.run = datadir.NewUUID()
+	me.run = uuid.NewString()
 	if err := me.record.open(n.cfg.Dir, n.id); err != nil {
 		n.cfg.Logger.Warn("the node's record cannot be read and is begun anew; a rollback of the folder before now is not noticed", "err", err)
 	}

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
@@ -314,7 +316,7 @@ func (e *bootstrap) found(ctx context.Context, voters int, force bool) (string, 
 		return "", err
 	}
 	// A marker that an interrupted attempt has written keeps its cluster id.
-	t := placement.New(cmp.Or(n.marker.ClusterID(), datadir.NewUUID()), voters, n.self())
+	t := placement.New(cmp.Or(n.marker.ClusterID(), uuid.NewString()), voters, n.self())
 	t.Revision = 1
 	t.Nodes[0].Zone = n.storedZone(t.Nodes[0].Zone)
 	cmd.Placement = t

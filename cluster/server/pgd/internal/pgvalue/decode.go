@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/google/uuid"
+
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/schema"
@@ -147,7 +149,7 @@ func (f Format) binary(data []byte) (schema.Value, error) {
 	case Interval:
 		return f.interval(data)
 	case UUID:
-		return textOf(fmt.Appendf(nil, "%x-%x-%x-%x-%x", data[:4], data[4:6], data[6:8], data[8:10], data[10:]))
+		return textOf([]byte(uuid.UUID(data).String()))
 	}
 	return intOf(int64(be.Uint32(data))) // the kinds of object ids
 }
