@@ -51,14 +51,12 @@ func newRegistry(svc *api.Service, cfg Config) *prometheus.Registry {
 	gauge("muster_audit_bytes", "Size of the files of the audit log.", func() float64 { size, _ := svc.AuditStats(); return float64(size) })
 	counter("muster_audit_failures_total", "Times that the audit log could not be written.", func() float64 { _, n := svc.AuditStats(); return float64(n) })
 	cache := svc.CacheStats
-	for _, prefix := range []string{"muster_cache_", "muster_leaf_"} { // dashboards may still read the second, older name
-		counter(prefix+"hits_total", "Chunks answered from the result cache.", func() float64 { return float64(cache().Kept) })
-		counter(prefix+"updates_total", "Chunks answered from the result cache after some of their contacts were evaluated again.", func() float64 { return float64(cache().Updated) })
-		counter(prefix+"misses_total", "Chunks of cached conditions that had to be evaluated.", func() float64 { return float64(cache().Made + cache().Missed) })
-		counter(prefix+"evictions_total", "Conditions evicted from the result cache, counted in each shard.", func() float64 { return float64(cache().Evicted) })
-		gauge(prefix+"bytes", "Memory of the result cache.", func() float64 { return float64(cache().Bytes) })
-		gauge(prefix+"budget_bytes", "Memory that the result cache may take.", func() float64 { return float64(max(0, cache().Budget)) })
-	}
+	counter("muster_cache_hits_total", "Chunks answered from the result cache.", func() float64 { return float64(cache().Kept) })
+	counter("muster_cache_updates_total", "Chunks answered from the result cache after some of their contacts were evaluated again.", func() float64 { return float64(cache().Updated) })
+	counter("muster_cache_misses_total", "Chunks of cached conditions that had to be evaluated.", func() float64 { return float64(cache().Made + cache().Missed) })
+	counter("muster_cache_evictions_total", "Conditions evicted from the result cache, counted in each shard.", func() float64 { return float64(cache().Evicted) })
+	gauge("muster_cache_bytes", "Memory of the result cache.", func() float64 { return float64(cache().Bytes) })
+	gauge("muster_cache_budget_bytes", "Memory that the result cache may take.", func() float64 { return float64(max(0, cache().Budget)) })
 	reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "muster_ready", Help: "1 if this node can answer, as /readyz says."}, func() float64 {
 		if svc.Ready() != nil {
 			return 0

@@ -279,7 +279,7 @@ func TestHealth(t *testing.T) {
 	for path, words := range map[string][]string{
 		"/healthz": {`"ok"`, `"test"`},
 		"/readyz":  {`"ready"`},
-		"/metrics": {"muster_statements_total 1", "muster_ready 1", "go_goroutines", "muster_cache_hits_total 0", "muster_cache_budget_bytes 0", "muster_leaf_hits_total 0", "muster_leaf_budget_bytes 0"},
+		"/metrics": {"muster_statements_total 1", "muster_ready 1", "go_goroutines", "muster_cache_hits_total 0", "muster_cache_budget_bytes 0"},
 	} {
 		r := d.send("GET", path, nil)
 		for _, w := range words {

@@ -33,7 +33,7 @@ type benchCmd struct {
 	Wide     bool             `help:"The base of muster gen --wide, whose events have URLs and ids, and its queries."`
 	NoEvents bool             `help:"Only contacts, for bases that are larger than their events allow."`
 	Dir      string           `help:"Folder for files and data; existing files are reused." default:"./bench-data" placeholder:"DIR"`
-	Leaves   int              `name:"cache" aliases:"leaves" help:"MiB of result cache for a second round of all queries; the first runs without it. 0 leaves that round out. Also --leaves." default:"${leaves}" placeholder:"MIB"`
+	Leaves   int              `name:"cache" help:"MiB of result cache for a second round of all queries; the first runs without it. 0 leaves that round out." default:"${leaves}" placeholder:"MIB"`
 	Repeat   bool             `help:"Use the same constants in every run; only the clock advances."`
 	Keep     bool             `help:"Skip the load, and query the data of an earlier run."`
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bufio"
-	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -11,9 +10,6 @@ import (
 
 	"github.com/alecthomas/kong"
 )
-
-// renamedOptions has today's name for each older one that a file of options may use.
-var renamedOptions = map[string]string{"leaves": "cache"}
 
 // notInFile are the flags of serve that only its command line may have.
 var notInFile = []string{"config", "check", "help"}
@@ -29,7 +25,6 @@ func optionsFile(r io.Reader) (kong.Resolver, error) {
 		}
 		name, value, ok := strings.Cut(line, "=")
 		name = strings.TrimSpace(name)
-		name = cmp.Or(renamedOptions[name], name)
 		if _, twice := f[name]; !ok || name == "" || twice {
 			return nil, fmt.Errorf("line %d is not one of name = value, each name once: %q", n, line)
 		}

@@ -32,29 +32,25 @@ func TestOptions(t *testing.T) {
 	mustSay(t, serve("--config", filepath.Join(dir, "none")), "none", "no such file")
 }
 
-// TestCacheOptionHasTwoNames: the size of the result cache is read under its name and under the older one, wherever it stands.
-func TestCacheOptionHasTwoNames(t *testing.T) {
+// TestCacheOption: the size of the result cache is read wherever it stands.
+func TestCacheOption(t *testing.T) {
 	s := &shopBase{t, "", t.TempDir()}
-	for _, name := range []string{"cache", "leaves"} {
-		t.Run(name, func(t *testing.T) {
-			read := func(args ...string) (c cli) {
-				t.Helper()
-				parser := kong.Must(&c, kong.Configuration(optionsFile), kong.Vars{"leaves": "256"})
-				if _, err := parser.Parse(args); err != nil {
-					t.Fatal(err)
-				}
-				return c
-			}
-			got := []int{read("serve", "--"+name, "1").Serve.Leaves, read("bench", "--"+name, "2").Bench.Leaves,
-				read("serve", "--config", s.file("muster.conf", name+" = 3")).Serve.Leaves}
-			t.Setenv("MUSTER_"+strings.ToUpper(name), "4")
-			if got = append(got, read("serve").Serve.Leaves); !slices.Equal(got, []int{1, 2, 3, 4}) {
-				t.Errorf("the flags of serve and bench, the file and the environment give %v", got)
-			}
-		})
+	read := func(args ...string) (c cli) {
+		t.Helper()
+		parser := kong.Must(&c, kong.Configuration(optionsFile), kong.Vars{"leaves": "256"})
+		if _, err := parser.Parse(args); err != nil {
+			t.Fatal(err)
+		}
+		return c
 	}
-	if _, err := optionsFile(strings.NewReader("cache = 1\nleaves = 2")); err == nil {
-		t.Error("a file may give both names")
+	got := []int{read("serve", "--cache", "1").Serve.Leaves, read("bench", "--cache", "2").Bench.Leaves,
+		read("serve", "--config", s.file("muster.conf", "cache = 3")).Serve.Leaves}
+	t.Setenv("MUSTER_CACHE", "4")
+	if got = append(got, read("serve").Serve.Leaves); !slices.Equal(got, []int{1, 2, 3, 4}) {
+		t.Errorf("the flags of serve and bench, the file and the environment give %v", got)
+	}
+	if _, err := optionsFile(strings.NewReader("cache = 1\ncache = 2")); err == nil {
+		t.Error("a file may give an option twice")
 	}
 }
 

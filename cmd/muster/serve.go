@@ -31,7 +31,7 @@ type serveCmd struct {
 	Data        string          `help:"Data folder, made if it does not exist." placeholder:"DIR" env:"MUSTER_DATA"`
 	Ephemeral   bool            `help:"Run without persistence; all data is lost on exit."`
 	HTTP        string          `help:"Address of the HTTP listener. Beyond loopback it requires TLS and login." default:"127.0.0.1:7070" placeholder:"HOST:PORT" env:"MUSTER_HTTP"`
-	Leaves      int             `name:"cache" aliases:"leaves" help:"Size of the result cache in MiB; default ${default}, and 0 disables it. Also --leaves." default:"${leaves}" placeholder:"MIB" env:"MUSTER_CACHE,MUSTER_LEAVES"`
+	Leaves      int             `name:"cache" help:"Size of the result cache in MiB; default ${default}, and 0 disables it." default:"${leaves}" placeholder:"MIB" env:"MUSTER_CACHE"`
 	Memory      uint32          `help:"Memory limit in MiB; 0 uses that of the machine or container. Writes are rejected above 80 % of it. Linux only." placeholder:"MIB" env:"MUSTER_MEMORY"`
 	MinFreeDisk uint32          `help:"Free disk space in MiB below which writes are rejected. Warnings start at four times this." default:"512" placeholder:"MIB" env:"MUSTER_MIN_FREE_DISK"`
 	Transitions uint32          `help:"Retention of live segment transitions, in MiB per base; 0 means 1024, or 128 with --ephemeral." placeholder:"MIB" env:"MUSTER_TRANSITIONS"`

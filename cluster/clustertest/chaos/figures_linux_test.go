@@ -41,7 +41,7 @@ func TestFigures(t *testing.T) {
 	if contacts == 0 {
 		t.Skip("make bench PART=cluster runs it")
 	}
-	f := &figures{cluster: newCluster(t, "--leaves", "0"), alone: newCluster(t).add(), contacts: contacts}
+	f := &figures{cluster: newCluster(t, "--cache", "0"), alone: newCluster(t).add(), contacts: contacts}
 	f.direct, f.alone.flags = true, f.flags
 	fmt.Printf("%d contacts; %s\n\n| | one node | three nodes |\n|---|---:|---:|\n", contacts, bench.Machine())
 	f.load()

@@ -302,7 +302,7 @@ func TestFault31OverloadWithMoreConnections(t *testing.T) {
 
 // sendFloods sends one flood after the other to three nodes with some flags.
 func sendFloods(t *testing.T, floods map[string]flood, flags ...string) {
-	c := newCluster(t, append(flags, "--leaves", "0", "--slow", "0")...)
+	c := newCluster(t, append(flags, "--cache", "0", "--slow", "0")...)
 	c.direct = true
 	start(c.add())
 	c.form(3)
