@@ -52,10 +52,7 @@ func (e *FileError) Error() string { return e.Path + ": " + e.Err.Error() }
 func (e *FileError) Unwrap() error { return e.Err }
 
 // OpenChain reads the first rows of each file, so that a file of another table is refused before any row is returned.
-func OpenChain(paths []string, opt Options) (*Chain, error) { return OpenChainWith(Open, paths, opt) }
-
-// OpenChainWith is OpenChain for files that another function opens.
-func OpenChainWith(open func(string, Options) (*Reader, error), paths []string, opt Options) (*Chain, error) {
+func OpenChain(open func(string, Options) (*Reader, error), paths []string, opt Options) (*Chain, error) {
 	c := &Chain{open: open, opt: opt, batch: Batch{names: map[string]int{}}}
 	var firstEmpty error
 	for _, path := range paths {
@@ -343,10 +340,7 @@ func (c *Chain) Unfilled(names []string) []string {
 	return c.batch.unfilled(names)
 }
 
-// Notes returns those of the files that were read to their ends.
-func (c *Chain) Notes() []string { return TextsOf(c.Notices()) }
-
-// Notices is Notes as data.
+// Notices returns those of the files that were read to their ends.
 func (c *Chain) Notices() []Notice {
 	if c.moreNotes > 0 {
 		return append(slices.Clip(c.notes), Notice{Text: fmt.Sprintf("and %d notes on further files", c.moreNotes)})

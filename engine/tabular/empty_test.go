@@ -42,7 +42,7 @@ func readChain(files map[string]string, opt Options) (rows int, _ error) {
 	open := func(name string, opt Options) (*Reader, error) {
 		return NewReader(strings.NewReader(files[name]), opt.Named(name))
 	}
-	c, err := OpenChainWith(open, slices.Sorted(maps.Keys(files)), opt)
+	c, err := OpenChain(open, slices.Sorted(maps.Keys(files)), opt)
 	for err == nil {
 		var b *Batch
 		b, err = c.Next()

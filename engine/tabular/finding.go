@@ -98,10 +98,7 @@ func (f *Finding) Opposes(a Answer) bool {
 	return false
 }
 
-// Notes returns what an answer should say of how the cells were read.
-func (f *Finding) Notes() []string { return TextsOf(f.Notices()) }
-
-// Notices is Notes as data.
+// Notices returns what an answer should say of how the cells were read.
 func (f *Finding) Notices() []Notice {
 	notices := slices.Clone(f.notes)
 	if f.currencies != "" {

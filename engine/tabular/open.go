@@ -131,9 +131,8 @@ type Reader struct {
 	size    int64
 	closers []io.Closer
 	buffers []*bufio.Reader
-	next    int64            // number of the next source row
-	sought  []string         // columns that the caller looks for by name
-	forms   map[string]*Form // of the columns, as they were learnt
+	next    int64    // number of the next source row
+	sought  []string // columns that the caller looks for by name
 	err     error
 }
 
@@ -376,7 +375,6 @@ func (r *Reader) Next() (b *Batch, err error) {
 	}
 	r.batch.seal(r.hashed)
 	r.accents.read(&r.batch)
-	r.form()
 	return &r.batch, nil
 }
 
@@ -425,15 +423,6 @@ func (r *Reader) Separator() string {
 // Apart returns a word read so far that has decomposed accents, as macOS writes them, or "". Such a word does not equal its
 // usual, composed spelling.
 func (r *Reader) Apart() string { return r.accents.apart }
-
-// Unnamed returns the number, from 1, of the first column that was skipped for want of a name although it has values;
-// 0 if there is none so far.
-func (r *Reader) Unnamed() int {
-	if c, ok := r.src.(*csvReader); ok {
-		return c.unnamed
-	}
-	return 0
-}
 
 // Unfilled returns those of some columns of a file without types that no row so far had a value for.
 func (r *Reader) Unfilled(names []string) []string { return r.batch.unfilled(names) }

@@ -5,9 +5,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// SurveyRows is how many rows of a file [Survey.Enough] takes for enough. COPY does not stop there: it surveys all of them.
-const SurveyRows = 32 * BatchRows
-
 // Survey collects the evidence of all columns of a file. The zero Survey knows neither options nor a clock.
 type Survey struct {
 	Dialect   Dialect        // for columns that have types; the others bring their Form
@@ -16,7 +13,6 @@ type Survey struct {
 	Zone      *calendar.Zone // of the base; may be nil
 
 	columns  []*Evidence
-	rows     int64
 	rejected []bool // by the rows of the last batch
 }
 
@@ -98,20 +94,6 @@ func (s *Survey) Add(b *Batch) {
 			}
 		}
 	}
-	s.rows += int64(b.Source)
-}
-
-// Enough says whether the types are known well enough for a first look, and nothing must be asked.
-func (s *Survey) Enough() bool {
-	if s.rows < SurveyRows {
-		return false
-	}
-	for _, f := range s.Findings() {
-		if f.Doubt(f.Type) != nil {
-			return false
-		}
-	}
-	return true
 }
 
 // Findings returns what the columns show, in their order in the file.
@@ -124,21 +106,4 @@ func (s *Survey) Findings() []Finding {
 	}
 	shareNulls(out)
 	return out
-}
-
-// Learn makes the reader attach the findings' forms to the columns of later batches.
-func (r *Reader) Learn(findings []Finding) {
-	r.forms = map[string]*Form{}
-	for i := range findings {
-		r.forms[findings[i].Name] = findings[i].Form
-	}
-}
-
-// form gives the columns of a batch the forms that were learnt.
-func (r *Reader) form() {
-	for i := 0; len(r.forms) > 0 && i < len(r.batch.Columns); i++ {
-		if c := &r.batch.Columns[i]; r.forms[c.Name] != nil {
-			c.Form = r.forms[c.Name]
-		}
-	}
 }

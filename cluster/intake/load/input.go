@@ -130,7 +130,7 @@ func (in *input) openAll(opt tabular.Options) (rowReader, error) {
 		}
 		return r, nil
 	}
-	chain, err := tabular.OpenChainWith(in.openPart, in.parts, opt)
+	chain, err := tabular.OpenChain(in.openPart, in.parts, opt)
 	if err != nil {
 		return nil, unreadable(in.name, err)
 	}

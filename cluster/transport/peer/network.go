@@ -100,9 +100,6 @@ func New(cfg Config) *Network {
 	return n
 }
 
-// Node returns this node's UUID.
-func (n *Network) Node() string { return n.cfg.Node }
-
 // Close ends all listeners and connections, and waits for the handlers.
 func (n *Network) Close() error {
 	n.mu.Lock()

@@ -35,9 +35,6 @@ type Stream struct {
 	unwatch        func() bool        // at the caller's end: stops watching its context
 }
 
-// From returns the node at the other end.
-func (s *Stream) From() string { return s.link.node }
-
 // Send sends a value, and waits while the other end is a window behind. After the handler has returned, it gives
 // the handler's error or io.EOF, and Recv still has what the handler sent.
 func (s *Stream) Send(v any) error {

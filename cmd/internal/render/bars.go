@@ -54,18 +54,11 @@ func (s Style) block() string {
 	return "█"
 }
 
-// Spark returns values as a line of blocks of the height that each has between the smallest and the
-// largest, in at most width columns: more values than that are averaged.
-func (s Style) Spark(values []float64, width int) string {
-	rows := s.curve(values, width, 1)
-	return rows[0]
-}
-
 // curve returns values as rows of blocks, the highest row first.
 func (s Style) curve(values []float64, width, rows int) []string {
 	points := condensed(values, width)
 	low, high := bounds(points)
-	if low > 0 && rows > 1 { // tall curves stand on zero
+	if low > 0 { // a curve stands on zero
 		low = 0
 	}
 	steps, signs := float64(rows*8-1), heights

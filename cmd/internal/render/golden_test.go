@@ -253,11 +253,3 @@ func TestKeeps(t *testing.T) {
 		table.Release()
 	}
 }
-
-func TestSpark(t *testing.T) {
-	for want, values := range map[string][]float64{"▁▃▆█": {0, 1, 2, 3}, "▁▁": {5, 5}, "": {}, "▁█": {0, 0, 0, 10, 10, 10}} {
-		if got := (Style{}).Spark(values, max(2, min(4, len(values)%6))); got != want {
-			t.Errorf("%v: %q, want %q", values, got, want)
-		}
-	}
-}
