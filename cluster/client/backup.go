@@ -1,9 +1,6 @@
 package client
 
-import (
-	"context"
-	"fmt"
-)
+import "context"
 
 // StoredBackup is a backup that a server has written to a store.
 type StoredBackup struct {
@@ -34,12 +31,6 @@ type StoreBackup struct {
 // BackupWith is BackupToStore with all options.
 func (c *Client) BackupWith(ctx context.Context, job StoreBackup) (done StoredBackup, err error) {
 	err = c.post(ctx, "/v1/backups", job, &done)
-	if err == nil && len(job.Recipients) > 0 && !done.Encrypted {
-		err = fmt.Errorf("the server is of a release that cannot encrypt, and has written the backup %s to %s in the clear; delete it, and upgrade the server", done.ID, job.To)
-	}
-	if err == nil && done.Base != job.Base {
-		err = fmt.Errorf("the server is of a release that cannot back up one base, and has written all to %s as the backup %s; upgrade the server", job.To, done.ID)
-	}
 	return done, err
 }
 

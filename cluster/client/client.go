@@ -311,7 +311,7 @@ type Advance struct {
 // AdvanceLoad records how far a load has come. Blocks are announced before they are sent.
 func (c *Client) AdvanceLoad(ctx context.Context, base string, by *Advance) error {
 	route := "/loads/advance"
-	if by.Holds { // not in the body, so that an earlier release ignores it
+	if by.Holds {
 		route += "?holds=true"
 	}
 	r := loadStep(base, route, by)
@@ -488,7 +488,6 @@ type Filling struct {
 	By         string // of a segment: the attribute by which the contacts are found; empty: id
 	ExactIDs   bool   // of a segment: an id names only the contact that has it as it is written
 
-	// A server of an earlier release ignores these two.
 	Silent bool // no trigger sends the transitions that a replacement causes
 	DryRun bool // they are counted, and nothing is changed
 }

@@ -226,16 +226,11 @@ func (a *answer) End(ctx context.Context) error {
 	return a.out.Close()
 }
 
-// firstClientAgent is how Muster's client called itself up to data format 6. It reads a message from the header alone, and would lose a secret.
-const firstClientAgent = "Go-http-client/"
-
 // Message answers a statement that has no rows.
 func (a *answer) Message(text string) error {
 	public, _, secret := strings.Cut(text, protocol.SecretFollows)
 	if secret {
-		if public += protocol.SecretInBody; strings.HasPrefix(a.r.UserAgent(), firstClientAgent) {
-			public = text
-		}
+		public += protocol.SecretInBody
 		a.w.Header().Set("Cache-Control", "no-store")
 	}
 	a.w.Header().Set("Muster-Message", headerText(public))

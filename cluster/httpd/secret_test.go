@@ -24,7 +24,7 @@ func TestSecretsAreInNoHeader(t *testing.T) {
 	for _, c := range [][2]string{
 		{"CREATE TOKEN app", "mst_"}, {"CREATE TRIGGER t ON SEGMENT nobody POST '" + receiver.URL + "'", "whsec_"}, {"ROTATE SECRET OF TRIGGER t", "whsec_"},
 	} {
-		r := d.send("POST", "/v1/query?base=shop&format=csv", strings.NewReader(c[0]), "User-Agent", "curl/8")
+		r := d.send("POST", "/v1/query?base=shop&format=csv", strings.NewReader(c[0]))
 		if header := r.head.Get("Muster-Message"); header == "" || strings.Contains(header, c[1]) || !strings.Contains(r.body, c[1]) || r.head.Get("Cache-Control") != "no-store" {
 			t.Errorf("%s: %v, %s", c[0], r.head, r.body)
 		}
@@ -34,9 +34,6 @@ func TestSecretsAreInNoHeader(t *testing.T) {
 	}
 	if r := d.ask("shop", `CREATE SEGMENT "it is shown only now: x" AS TRUE`, "json"); strings.Contains(r.body, `"secret"`) {
 		t.Errorf("a name passes for a secret: %s", r.body)
-	}
-	if r := d.ask("shop", "CREATE TOKEN older", "csv"); !strings.Contains(r.head.Get("Muster-Message"), "mst_") {
-		t.Errorf("a client that reads the header alone gets %v", r.head)
 	}
 	c, err := client.New(d.url)
 	if err != nil {

@@ -19,7 +19,7 @@ type ChoiceCounts struct {
 	Unmatched int // addresses that no contact has
 	// Lifted counts, by its kind, the addresses at which SUBSCRIBE has ended a refusal.
 	Lifted map[string]int
-	// Kind is what UNSUBSCRIBE has recorded, such as "a complaint". An older server does not say.
+	// Kind is what UNSUBSCRIBE has recorded, such as "a complaint".
 	Kind string
 	// OfContacts says that the numbers are those of contacts, since these have an address on each channel.
 	OfContacts bool

@@ -65,7 +65,7 @@ func readFrame(r io.Reader, limit uint32) (frameKind, []byte, error) {
 type preface struct {
 	version                    byte
 	cluster, from, to, service string
-	card                       string // of Config.Card; it takes the rest of the frame, and older programs send none
+	card                       string // of Config.Card; it takes the rest of the frame
 }
 
 func (p *preface) texts() []*string { return []*string{&p.cluster, &p.from, &p.to, &p.service} }

@@ -190,7 +190,6 @@ export class Writer {
     const { path, silenceMs } = this;
     try {
       const answer: BatchAnswer = await this.transport.call({ path, silenceMs, body: rows.join("\n") + "\n", contentType: ndjson, writes: true, repeatable: true, key });
-      // An older server ignores the parameter.
       return [answer, rejectionsOf(answer, rows)];
     } catch (error) {
       if (!(error instanceof MusterError) || !statusesOfBadRows.includes(error.status) || ["BAD_ANSWER", "INCOMPLETE"].includes(error.code)) throw error;
