@@ -64,17 +64,6 @@ func (p *Process) Ask(ctx context.Context, q *Question, c *Constants) (int64, er
 	return s.answer(), err
 }
 
-// Counts asks the service for the counts of an answer.
-func (p *Process) Counts(ctx context.Context, q *Question, c *Constants) ([]int64, error) {
-	if q.Format != "" {
-		rows, err := p.encoded(ctx, q, c)
-		return []int64{rows}, err
-	}
-	s := &counts{}
-	_, err := p.svc.Local().Query(ctx, api.Request{Base: p.base, Text: q.Text(c)}, s)
-	return s.all, err
-}
-
 // encoded has the handler encode an answer and throws the bytes away.
 func (p *Process) encoded(ctx context.Context, q *Question, c *Constants) (rows int64, err error) {
 	defer func() { // the handler breaks an answer off by a panic, which a server takes
@@ -142,25 +131,6 @@ func (s *counter) answer() int64 {
 	}
 	return s.rows
 }
-
-// counts is a sink that keeps the numbers of an answer whose only ones are counts.
-type counts struct{ all []int64 }
-
-// Begin has nothing to do.
-func (s *counts) Begin(*arrow.Schema) error { return nil }
-
-// Record keeps the counts.
-func (s *counts) Record(r arrow.Record) error {
-	for _, column := range r.Columns() {
-		if numbers, ok := column.(*array.Int64); ok {
-			s.all = append(s.all, numbers.Int64Values()...)
-		}
-	}
-	return nil
-}
-
-// Message passes over what is said: questions ask for rows.
-func (s *counts) Message(string) error { return nil }
 
 // Remote asks a server over HTTP. It keeps a connection for each client.
 type Remote struct {

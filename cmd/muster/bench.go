@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -42,11 +41,9 @@ type benchCmd struct {
 	Clients time.Duration `help:"How long each measurement with many clients takes; 0s leaves them out." default:"0s"`
 	Profile string        `help:"File for a CPU profile of the queries by one client, or with --runs 0 by many, for go tool pprof." placeholder:"FILE"`
 	Loading string        `name:"profile-load" help:"File for a CPU profile of the load." placeholder:"FILE"`
-	ByHand  bool          `help:"Compare Muster with specialised programs for Q1–Q13 over flat arrays, which show the machine's limit. They need 1 GB of memory for 10 million contacts."`
 	Living  int           `help:"Measure the overhead of this many live segments on writes, restarts and a load. The writes run for --clients, or a minute." placeholder:"SEGMENTS"`
 	Contact int           `name:"segments-of" help:"Measure SHOW SEGMENTS OF CONTACT with this many segments." placeholder:"SEGMENTS"`
 	Explain bool          `help:"Show first how each query is run, and how much of the columns and events it reads."`
-	Page    string        `help:"Also write the results and a chart to this Markdown page." placeholder:"FILE"`
 }
 
 // Help is the example that --help shows.
@@ -56,35 +53,19 @@ func (benchCmd) Help() string {
 }
 
 // Run measures and prints.
-func (c *benchCmd) Run(ctx context.Context, to streams) error {
+func (c *benchCmd) Run(ctx context.Context, io streams) error {
 	node.TuneCollector()
-	var said bytes.Buffer
-	both := to
-	both.out = io.MultiWriter(to.out, &said)
-	chart, err := c.measure(ctx, both)
-	if err != nil || c.Page == "" {
-		return err
-	}
-	command := "muster bench"
-	if c.ByHand {
-		command += " --by-hand"
-	}
-	chart.Title = fmt.Sprintf("Median time from text to answer, %s contacts", humanize.Comma(int64(c.Contacts)))
-	return bench.Publish(c.Page, command, said.String(), chart)
-}
-
-func (c *benchCmd) measure(ctx context.Context, io streams) (*bench.Chart, error) {
 	if c.Contacts < 1 {
-		return nil, usagef("--contacts must be at least 1")
+		return usagef("--contacts must be at least 1")
 	}
-	if (c.Living > 0 || c.Contact > 0) && (c.Plain || c.NoEvents || c.Page != "") {
-		return nil, usagef("--living and --segments-of need the whole base and print their figures: leave --plain, --no-events and --page out")
+	if (c.Living > 0 || c.Contact > 0) && (c.Plain || c.NoEvents) {
+		return usagef("--living and --segments-of need the whole base and print their figures: leave --plain and --no-events out")
 	}
-	if c.Wide && (c.NoEvents || c.ByHand || c.Living > 0 || c.Contact > 0 || c.Clients > 0 || c.Page != "") {
-		return nil, usagef("--wide measures the load, the restart and single queries, and prints them: leave --no-events, --by-hand, --living, --segments-of, --clients and --page out")
+	if c.Wide && (c.NoEvents || c.Living > 0 || c.Contact > 0 || c.Clients > 0) {
+		return usagef("--wide measures the load, the restart and single queries, and prints them: leave --no-events, --living, --segments-of and --clients out")
 	}
 	if c.NoEvents && c.Events > 0 {
-		return nil, usagef("--events and --no-events contradict each other: leave one out")
+		return usagef("--events and --no-events contradict each other: leave one out")
 	}
 	name := fmt.Sprintf("%d-%d", c.Contacts, map[bool]int{true: 12, false: 20}[c.Plain])
 	if c.NoEvents {
@@ -99,22 +80,22 @@ func (c *benchCmd) measure(ctx context.Context, io streams) (*bench.Chart, error
 	files, data := filepath.Join(c.Dir, "files-"+name), filepath.Join(c.Dir, "data-"+name)
 	cfg := gen.Config{Seed: 1, Contacts: c.Contacts, Clock: bench.Clock, Plain: c.Plain, NoEvents: c.NoEvents, Wide: c.Wide, EventsPerContact: int(c.Events)}
 	if err := c.files(ctx, io, cfg, files); err != nil {
-		return nil, err
+		return err
 	}
 	fmt.Fprintf(io.out, "%s contacts; %s\n\n", humanize.Comma(int64(c.Contacts)), bench.Machine())
 	if !c.Keep {
 		if err := os.RemoveAll(data); err != nil {
-			return nil, err
+			return err
 		}
 		if err := c.load(ctx, io, cfg, files, data); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if c.Contact > 0 {
-		return nil, c.segmentsOf(ctx, io, cfg, data)
+		return c.segmentsOf(ctx, io, cfg, data)
 	}
 	if c.Living > 0 {
-		return nil, c.living(ctx, io, cfg, data)
+		return c.living(ctx, io, cfg, data)
 	}
 	return c.ask(ctx, io, cfg, data)
 }

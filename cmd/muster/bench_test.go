@@ -34,10 +34,9 @@ func TestBench(t *testing.T) {
 		}
 	}
 	out.Reset()
-	measure("--dir", dir, "--runs", "1", "--keep", "--by-hand")
-	beside := regexp.MustCompile(`(?m)^\| (Q1|Q10|Q13) \| [^|]+ \| [0-9.]+ \| [0-9.]+ \| [0-9.]+ \|$`)
-	if got := len(beside.FindAllString(out.String(), -1)); got != 3 {
-		t.Errorf("%d of 3 questions have a time by hand and one of Muster:\n%s", got, out.String())
+	measure("--dir", dir, "--runs", "1", "--keep", "--only", "Q1", "--cache", "0")
+	if got := answered.FindAllString(out.String(), -1); !slices.Equal(got, first[:1]) {
+		t.Errorf("the kept base answers %q, and did answer %q:\n%s", got, first[:1], out.String())
 	}
 }
 

@@ -5,14 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"runtime"
 	"runtime/pprof"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/bench"
-	"github.com/musterdb/muster/bench/byhand"
 	"github.com/musterdb/muster/bench/gen"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/node"
@@ -20,7 +18,7 @@ import (
 )
 
 // ask asks a node over the data: first one that keeps no answers, then one that keeps them.
-func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data string) (chart *bench.Chart, err error) {
+func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data string) error {
 	all := bench.Questions()
 	switch {
 	case c.Wide:
@@ -30,39 +28,27 @@ func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data str
 	}
 	questions, err := bench.Named(all, c.Only)
 	if err != nil {
-		return nil, usagef("%v", err)
+		return usagef("%v", err)
 	}
-	if c.ByHand {
-		err = c.over(ctx, io, cfg, data, 0, func(srv *server.Server) error {
-			chart, err = c.beside(ctx, io, cfg, questions, srv)
-			return err
-		})
-		return chart, err
-	}
-	chart = &bench.Chart{}
 	err = c.over(ctx, io, cfg, data, 0, func(srv *server.Server) error {
 		if c.Explain {
 			if err := explain(ctx, io, srv.Service(), questions, bench.Fixed(cfg)); err != nil {
 				return err
 			}
 		}
-		timings, err := c.round(ctx, io, cfg, questions, srv)
-		chart.Add("evaluated anew", timings)
-		return err
+		return c.round(ctx, io, cfg, questions, srv)
 	})
 	if err != nil || c.Leaves == 0 {
-		return chart, err
+		return err
 	}
 	fmt.Fprintf(io.out, "\nThe same with %d MiB of result cache, as `muster serve` has.\n", c.Leaves)
-	err = c.over(ctx, io, cfg, data, c.Leaves, func(srv *server.Server) error {
-		timings, err := c.round(ctx, io, cfg, questions, srv)
-		chart.Add("answers kept", timings)
+	return c.over(ctx, io, cfg, data, c.Leaves, func(srv *server.Server) error {
+		err := c.round(ctx, io, cfg, questions, srv)
 		s := srv.Service().CacheStats()
 		fmt.Fprintf(io.out, "\n%.1f %% of the chunks of cached conditions were answered from the result cache.\n",
 			100*float64(s.Kept+s.Updated)/float64(max(s.Kept+s.Updated+s.Made+s.Missed, 1)))
 		return err
 	})
-	return chart, err
 }
 
 // over starts a node over the data, which is the restart that is timed, with so many MiB for answers that are kept, and
@@ -87,38 +73,18 @@ func (c *benchCmd) over(ctx context.Context, io streams, cfg gen.Config, data st
 }
 
 // round asks by one client, then by many, and shows what memory it took.
-func (c *benchCmd) round(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) (timings []bench.Timing, err error) {
+func (c *benchCmd) round(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) error {
 	if c.Runs > 0 {
-		if timings, err = c.one(ctx, io, cfg, questions, srv); err != nil {
-			return nil, err
+		if err := c.one(ctx, io, cfg, questions, srv); err != nil {
+			return err
 		}
 	}
 	if c.Clients > 0 {
 		if err := c.many(ctx, io, cfg, srv.URL()); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return timings, memoryTable(ctx, io.out, srv.Service())
-}
-
-// beside asks by one client in this process, in turns with the programs that were written by hand.
-func (c *benchCmd) beside(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) (*bench.Chart, error) {
-	process, err := bench.NewProcess(srv.Service(), srv.Handler(), bench.Base, nil)
-	if err != nil {
-		return nil, err
-	}
-	byHand := byhand.Fill(cfg)
-	runtime.GC() // what the filling has left
-	stop, err := profileTo(c.Profile)
-	if err != nil {
-		return nil, err
-	}
-	all, err := bench.MeasureBeside(ctx, cfg, byhand.Questions(questions), c.Runs, process, byHand)
-	if err := errors.Join(err, stop()); err != nil {
-		return nil, err
-	}
-	bench.WriteBeside(io.out, all)
-	return bench.ChartBeside(all), nil
+	return memoryTable(ctx, io.out, srv.Service())
 }
 
 // explain prints EXPLAIN ANALYZE of the questions that are one statement without parameters.
@@ -146,14 +112,14 @@ func explain(ctx context.Context, io streams, svc *api.Service, questions []benc
 }
 
 // one asks by one client in this process.
-func (c *benchCmd) one(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) ([]bench.Timing, error) {
+func (c *benchCmd) one(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) error {
 	process, err := bench.NewProcess(srv.Service(), srv.Handler(), bench.Base, questions)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	stop, err := profileTo(c.Profile)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	draw := bench.Drawn
 	if c.Repeat {
@@ -164,11 +130,11 @@ func (c *benchCmd) one(ctx context.Context, io streams, cfg gen.Config, question
 		err = bench.MeasureAlone(ctx, cfg, timings, draw, process)
 	}
 	if err := errors.Join(err, stop()); err != nil {
-		return nil, err
+		return err
 	}
 	bench.WriteTable(io.out, timings)
 	bench.GiveUp(ctx, io.out, cfg, timings, process)
-	return timings, nil
+	return nil
 }
 
 // profileTo writes a CPU profile into a file, if it has a name, until stop is called.
