@@ -1,43 +1,35 @@
 package bench
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
-	"strconv"
 	"time"
 
 	"github.com/musterdb/muster/bench/gen"
 )
 
-// arrivals bring events in over HTTP as trackers send them: each request a batch of one type, at the time of its
-// constants. A loop plans them as it plans questions.
-type arrivals struct {
-	base  gen.Config
-	batch int // events of one request
-	to    *Remote
-}
-
-// Ask sends a batch and returns when it is durable.
-func (a arrivals) Ask(ctx context.Context, _ *Question, c *Constants) (int64, error) {
-	r := rand.New(rand.NewPCG(a.base.Seed, uint64(c.Clock.UnixMilli())))
-	event := gen.EventTypes[r.IntN(len(gen.EventTypes))].Name
-	return int64(a.batch), a.to.send(ctx, event, a.rows(r, c.Clock))
-}
-
-// rows are the events of a batch as CSV.
-func (a arrivals) rows(r *rand.Rand, at time.Time) []byte {
-	b := []byte("contact,time,category\n")
-	stamp := at.UTC().Format("2006-01-02T15:04:05.000Z")
-	for range a.batch {
-		b = append(append(b, a.base.ContactID(r.IntN(a.base.Contacts))...), ',')
-		b = append(append(b, stamp...), ",cat_0"...)
-		b = append(strconv.AppendInt(b, int64(r.IntN(10)), 10), '\n')
+// arrivals returns requests that bring events in as trackers send them: each a batch of one type, at the clock of the question with the
+// same number.
+func arrivals(base gen.Config, batch int, to *Client) Request {
+	return func(ctx context.Context, _, n int) error {
+		at := Drawn(base, n).Clock
+		r := rand.New(rand.NewPCG(base.Seed, uint64(at.UnixMilli())))
+		event := gen.EventTypes[r.IntN(len(gen.EventTypes))].Name
+		return to.Send(ctx, "events/"+event, EventBatch(base, r, 0, batch, at))
 	}
-	return b
+}
+
+// EventBatch returns n events as CSV, with one of 30 categories. They are for random contacts, but for none before the one numbered first.
+func EventBatch(base gen.Config, r *rand.Rand, first, n int, at time.Time) []byte {
+	rows := []byte("contact,time,category\n")
+	stamp := at.UTC().Format(instant)
+	for range n {
+		rows = fmt.Appendf(rows, "%s,%s,cat_%02d\n", base.ContactID(first+r.IntN(base.Contacts-first)), stamp, r.IntN(30))
+	}
+	return rows
 }
 
 // batchesPerSecond is how many batches of events arrive in a second.
@@ -52,10 +44,10 @@ type storm struct {
 }
 
 // arriving asks the mix while 10,000 events arrive in a second, which is Q20, and Q8 while 100,000 do.
-func arriving(ctx context.Context, w io.Writer, base gen.Config, each time.Duration, by *Remote) error {
+func arriving(ctx context.Context, w io.Writer, base gen.Config, each time.Duration, by *Client) error {
 	// Events arrive an hour later, with the clock of these questions: no other question sees them.
 	base.Clock = base.Clock.Add(time.Hour)
-	if err := by.makeRoom(ctx, base); err != nil {
+	if err := makeRoom(ctx, base, by); err != nil {
 		return err
 	}
 	q20 := storm{name: "Q20: the mix", mix: mixed, loop: Loop{Clients: ManyClients, For: each}, batch: 500}
@@ -71,7 +63,7 @@ func arriving(ctx context.Context, w io.Writer, base gen.Config, each time.Durat
 	if _, err := q8.run(ctx, w, after(base, 3), by); err != nil {
 		return err
 	}
-	return by.forget(ctx, base.Clock)
+	return forget(ctx, base.Clock, by)
 }
 
 // after returns the base some minutes later. Each storm has a time of its own, since clocks don't go back: the events of
@@ -82,7 +74,7 @@ func after(base gen.Config, minutes int) gen.Config {
 }
 
 // run writes how questions and events fared beside each other and returns how many questions were answered in a second.
-func (s storm) run(ctx context.Context, w io.Writer, base gen.Config, by *Remote) (float64, error) {
+func (s storm) run(ctx context.Context, w io.Writer, base gen.Config, by *Client) (float64, error) {
 	questions, err := Named(Questions(), s.mix)
 	if err != nil {
 		return 0, err
@@ -92,10 +84,10 @@ func (s storm) run(ctx context.Context, w io.Writer, base gen.Config, by *Remote
 	go func() {
 		loop := Loop{Clients: ManyClients, Rate: batchesPerSecond, For: s.loop.For}
 		var err error
-		sent, err = loop.Run(ctx, base, questions, arrivals{base, s.batch, by})
+		sent, err = loop.Run(ctx, arrivals(base, s.batch, by))
 		sending <- err
 	}()
-	rush, err := s.loop.Run(ctx, base, questions, by)
+	rush, err := s.loop.Run(ctx, Asking(base, questions, by))
 	if err := errors.Join(err, <-sending); err != nil {
 		return 0, err
 	}
@@ -110,39 +102,22 @@ func (s storm) run(ctx context.Context, w io.Writer, base gen.Config, by *Remote
 
 // makeRoom sends enough events of each type for all places where contacts are. The base has whole seconds, and room for
 // milliseconds is made where the first event that has them comes: once, and not for those that are measured.
-func (r *Remote) makeRoom(ctx context.Context, base gen.Config) error {
-	rows := arrivals{base, 20_000, r}.rows(rand.New(rand.NewPCG(base.Seed, 0)), base.Clock.Add(time.Millisecond))
+func makeRoom(ctx context.Context, base gen.Config, to *Client) error {
+	rows := EventBatch(base, rand.New(rand.NewPCG(base.Seed, 0)), 0, 20_000, base.Clock.Add(time.Millisecond))
 	for _, e := range gen.EventTypes {
-		if err := r.send(ctx, e.Name, rows); err != nil {
+		if err := to.Send(ctx, "events/"+e.Name, rows); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// send brings a batch of events of a type in.
-func (r *Remote) send(ctx context.Context, event string, rows []byte) error {
-	return r.tell(ctx, r.url+"/v1/bases/"+r.base+"/events/"+event, "text/csv", rows)
 }
 
 // forget deletes the events that have arrived from a time on.
-func (r *Remote) forget(ctx context.Context, from time.Time) error {
+func forget(ctx context.Context, from time.Time, by *Client) error {
 	for _, e := range gen.EventTypes {
-		text := fmt.Sprintf("DELETE FROM %s WHERE time >= '%s'", e.Name, from.UTC().Format(instant))
-		if err := r.tell(ctx, queryURL(r.url, r.base, "json"), "text/plain", []byte(text)); err != nil {
+		if err := by.Run(ctx, fmt.Sprintf("DELETE FROM %s WHERE time >= '%s'", e.Name, from.UTC().Format(instant))); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// tell sends a body of which only matters that it is taken.
-func (r *Remote) tell(ctx context.Context, url, contentType string, body []byte) error {
-	resp, err := r.post(ctx, url, contentType, bytes.NewReader(body))
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	_, err = io.Copy(io.Discard, resp.Body)
-	return err
 }

@@ -56,7 +56,7 @@ func (s *stalling) Ask(context.Context, *Question, *Constants) (int64, error) {
 // request each millisecond and a stall of 200 ms about 200 are.
 func TestPlanCountsTheWait(t *testing.T) {
 	loop := Loop{Clients: 1, Rate: 1000, For: 400 * time.Millisecond}
-	rush, err := loop.Run(t.Context(), base, Questions()[:1], &stalling{stall: 200 * time.Millisecond})
+	rush, err := loop.Run(t.Context(), Asking(base, Questions()[:1], &stalling{stall: 200 * time.Millisecond}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,5 +68,21 @@ func TestPlanCountsTheWait(t *testing.T) {
 	}
 	if slow < 100 {
 		t.Errorf("the stall made %d requests slow", slow)
+	}
+}
+
+func TestLoopSendsEachRequestOnce(t *testing.T) {
+	sent := make([]atomic.Int64, 100)
+	rush, err := Loop{Clients: 7, Requests: len(sent)}.Run(t.Context(), func(_ context.Context, _, n int) error {
+		sent[n].Add(1)
+		return nil
+	})
+	if err != nil || len(rush.Runs) != len(sent) {
+		t.Errorf("%d of %d requests were timed: %v", len(rush.Runs), len(sent), err)
+	}
+	for n := range sent {
+		if times := sent[n].Load(); times != 1 {
+			t.Errorf("request %d was sent %d times", n, times)
+		}
 	}
 }

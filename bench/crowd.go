@@ -20,7 +20,7 @@ const steady = 0.5
 // Crowd asks Q2, Q8 and a mix of Q1–Q13 over HTTP: by one client and by many as fast as they are answered, then on
 // a plan at half that rate; at last the mix (Q20) and Q8 while events arrive. Each measurement takes as long as said.
 // Where some questions are named, only these are asked, each by itself, and no events arrive.
-func Crowd(ctx context.Context, w io.Writer, base gen.Config, only []string, each time.Duration, by *Remote) error {
+func Crowd(ctx context.Context, w io.Writer, base gen.Config, only []string, each time.Duration, by *Client) error {
 	runtime.GC()
 	begin := readCollector()
 	mixes := [][]string{{"Q2"}, {"Q8"}, mixed}
@@ -42,7 +42,7 @@ func Crowd(ctx context.Context, w io.Writer, base gen.Config, only []string, eac
 				how = "open loop"
 			}
 			loop.For = each
-			rush, err := loop.Run(ctx, base, questions, by)
+			rush, err := loop.Run(ctx, Asking(base, questions, by))
 			if err != nil {
 				return err
 			}

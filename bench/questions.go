@@ -1,5 +1,6 @@
-// Package bench owns the benchmark: the questions with their constants, how they are asked and timed, and how
-// the result is written. It does not make the base (bench/gen) and does not start servers (cmd/muster).
+// Package bench has what all benchmarks share: the questions with their constants, the client that sends them, and the loops that time
+// them. `muster bench` runs them on a server in its own process, and bench/performance has all measurements for contributors.
+// The base comes from bench/gen.
 package bench
 
 import (

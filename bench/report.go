@@ -21,5 +21,8 @@ func WriteTable(w io.Writer, timings []Timing) {
 	}
 }
 
+// Milliseconds returns a time in milliseconds.
+func Milliseconds(d time.Duration) float64 { return d.Seconds() * 1000 }
+
 // Millis writes a time in milliseconds.
 func Millis(d time.Duration) string { return fmt.Sprintf("%.3f", float64(d.Microseconds())/1000) }

@@ -102,5 +102,3 @@ func awaitQuiet(ctx context.Context, samples int, coreShare func() (float64, err
 	}
 	return inARow == samples, ctx.Err()
 }
-
-func milliseconds(d time.Duration) float64 { return d.Seconds() * 1000 }

@@ -34,7 +34,7 @@ func (s *session) measureLarge(ctx context.Context, part string, eventsPerContac
 	if _, err := duck.tell(asked{SQL: fmt.Sprint("SET threads = ", runtime.NumCPU())}); err != nil {
 		return err
 	}
-	m, err := s.startMuster(ctx)
+	m, err := s.start(ctx, setup{})
 	if err != nil {
 		return err
 	}
@@ -83,12 +83,10 @@ func (t traffic) measureLatencies(ctx context.Context, table *results.Table) err
 	if err != nil {
 		return err
 	}
-	remote := bench.NewRemote(t.nodes[0].URL, t.base, 1)
-	defer remote.Close()
-	timings, err := bench.Measure(ctx, t.generated, questions, runs, bench.Drawn, remote)
+	timings, err := bench.Measure(ctx, t.generated, questions, runs, bench.Drawn, t.Client)
 	for _, timing := range timings {
 		statement := shown(&question{Question: timing.Question}, new(bench.Fixed(t.generated)))
-		table.Set("`"+statement+"`", "median ms", milliseconds(timing.Runs.Median()))
+		table.Set("`"+statement+"`", "median ms", bench.Milliseconds(timing.Runs.Median()))
 	}
 	return err
 }
@@ -115,7 +113,7 @@ func (j jobs) measureErasures(ctx context.Context) error {
 	for i := range erasures {
 		statements = append(statements, "DELETE CONTACT "+quoted(j.generated.ContactID(i))+" NOW")
 	}
-	return j.measureBesideWriter(ctx, fmt.Sprint(erasures, " erasures"), func() error { return j.run(ctx, statements...) })
+	return j.measureBesideWriter(ctx, fmt.Sprint(erasures, " erasures"), func() error { return j.Run(ctx, statements...) })
 }
 
 func (j jobs) measureStart(ctx context.Context, job string, after syscall.Signal) error {
@@ -149,7 +147,7 @@ func (j jobs) measureBesideWriter(ctx context.Context, job string, work func() e
 		case <-time.After(200*time.Millisecond - time.Since(sent)):
 		case err := <-done:
 			j.setCost(job, took)
-			j.costs.Set(job, "slowest concurrent write, ms", milliseconds(longest))
+			j.costs.Set(job, "slowest concurrent write, ms", bench.Milliseconds(longest))
 			return err
 		}
 	}

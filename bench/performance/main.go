@@ -98,6 +98,9 @@ func (s *session) run(ctx context.Context) (err error) {
 	if s.dir, err = filepath.Abs(s.dir); err != nil {
 		return err
 	}
+	if err := os.MkdirAll(s.dir, 0o755); err != nil {
+		return err
+	}
 	if s.result, err = s.openResult(ctx); err != nil {
 		return err
 	}

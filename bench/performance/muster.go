@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"slices"
 	"strconv"
@@ -21,62 +20,12 @@ import (
 	"github.com/musterdb/muster/bench"
 )
 
-// errRefused is the answer of an overloaded server, which has stored nothing of the request.
-var errRefused = errors.New("429 Too Many Requests")
-
-// post sends a request to the first node, and returns how many rows its answer says that it has.
-func (m *muster) post(ctx context.Context, path, contentType, body string, out io.Writer) (rows string, err error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, m.nodes[0].URL+path, strings.NewReader(body))
-	if err != nil {
-		return "", err
-	}
-	request.Header.Set("Content-Type", contentType)
-	response, err := m.client.Do(request)
-	if err != nil {
-		return "", err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		reason, _ := io.ReadAll(response.Body) // the status says enough without it
-		status := errors.New(response.Status)
-		if response.StatusCode == http.StatusTooManyRequests {
-			status = errRefused
-		}
-		return "", fmt.Errorf("%s with %.300q: %w: %s", path, body, status, reason)
-	}
-	_, err = io.Copy(out, response.Body)
-	return cmp.Or(response.Header.Get("Muster-Rows"), response.Trailer.Get("Muster-Rows")), err
-}
-
-func (m *muster) query(ctx context.Context, statement, format string, out io.Writer) (rows string, err error) {
-	return m.post(ctx, "/v1/query?base="+m.base+"&format="+format, "text/plain", statement, out)
-}
-
-// run runs statements, and discards their answers.
-func (m *muster) run(ctx context.Context, statements ...string) error {
-	for _, statement := range statements {
-		if _, err := m.query(ctx, statement, "csv", io.Discard); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func (m *muster) rows(ctx context.Context, statement string) (answer, error) {
 	var stream bytes.Buffer
-	if _, err := m.query(ctx, statement, "arrow", &stream); err != nil {
+	if _, err := m.Query(ctx, statement, "arrow", bench.Into(&stream)); err != nil {
 		return nil, err
 	}
 	return readArrow(&stream)
-}
-
-// count returns the answer of a statement that has a single number.
-func (m *muster) count(ctx context.Context, statement string) (int, error) {
-	rows, err := m.rows(ctx, statement)
-	if err != nil {
-		return 0, err
-	}
-	return strconv.Atoi(strings.Join(rows, between))
 }
 
 func (m *muster) name() string {
@@ -94,7 +43,7 @@ func (m *muster) ask(ctx context.Context, q *question, c *bench.Constants) (answ
 	}
 	var rows string
 	took, err := m.costOf(func() (err error) {
-		rows, err = m.query(ctx, q.Text(c), cmp.Or(q.Format, "arrow"), out)
+		rows, err = m.Query(ctx, q.Text(c), cmp.Or(q.Format, "arrow"), bench.Into(out))
 		return err
 	})
 	if err != nil || q.Format != "" || q.Writes {
@@ -109,7 +58,7 @@ func (m *muster) export(ctx context.Context, q *question, c *bench.Constants, fi
 	if err != nil {
 		return err
 	}
-	_, err = m.query(ctx, q.Text(c), q.Format, out)
+	_, err = m.Query(ctx, q.Text(c), q.Format, bench.Into(out))
 	return errors.Join(err, out.Close())
 }
 

@@ -34,7 +34,7 @@ func (s *session) measureOverload(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	m, err := s.startLoaded(ctx, files)
+	m, err := s.startLoaded(ctx, files, setup{})
 	if err != nil {
 		return err
 	}
@@ -53,12 +53,10 @@ func (o *overload) measure(ctx context.Context) error {
 	if err := o.settle(ctx); err != nil {
 		return err
 	}
-	count := func(ctx context.Context, statement string) error { return o.run(ctx, statement) }
-	if _, err := o.measureRequests(ctx, "counts", count); err != nil {
+	if _, err := o.measureRequests(ctx, "counts", o.newCounts); err != nil {
 		return err
 	}
-	write := func(ctx context.Context, _ string) error { return o.writeEvents(ctx, overloadBatch) }
-	failed, err := o.measureRequests(ctx, fmt.Sprintf("batches of %d events", overloadBatch), write)
+	failed, err := o.measureRequests(ctx, fmt.Sprintf("batches of %d events", overloadBatch), func() bench.Request { return o.writing(overloadBatch) })
 	if err != nil {
 		return err
 	}
@@ -68,41 +66,35 @@ func (o *overload) measure(ctx context.Context) error {
 }
 
 // measureRequests finds the closed-loop rate of one kind of request, and then exceeds it. It returns how many failed without being refused.
-func (o *overload) measureRequests(ctx context.Context, kind string, send request) (failed int, err error) {
+func (o *overload) measureRequests(ctx context.Context, kind string, requests func() bench.Request) (failed int, err error) {
 	progress("overloading " + o.name() + " with " + kind)
-	closed, err := bench.Loop{Clients: clients, For: o.length / 2}.Run(ctx, o.generated, o.newCounts(), send)
+	closed, err := bench.Loop{Clients: clients, For: o.length / 2}.Run(ctx, requests())
 	if err != nil {
 		return 0, err
 	}
 	var tally outcomes
 	flood := bench.Loop{Clients: overloadClients, Rate: overloadFactor * closed.PerSecond(), For: o.length}
-	rush, err := flood.Run(ctx, o.generated, o.newCounts(), tally.of(send))
+	rush, err := flood.Run(ctx, tally.of(requests()))
 	if err != nil {
 		return 0, err
 	}
 	sent := float64(len(rush.Runs))
 	o.set(fmt.Sprintf("%s per second, %d clients", kind, clients), closed.PerSecond())
 	o.set(kind+" per second under overload", float64(len(tally.answered))/rush.Took.Seconds())
-	o.set(kind+" that succeed, median ms", milliseconds(tally.answered.Median()))
+	o.set(kind+" that succeed, median ms", bench.Milliseconds(tally.answered.Median()))
 	o.set(kind+" refused with 429, %", 100*float64(tally.refused)/sent)
 	o.set(kind+" that fail otherwise, %", 100*float64(tally.failed)/sent)
 	return tally.failed, nil
 }
 
-// newCounts returns segments that the result cache has not seen.
-func (o *overload) newCounts() (counts []bench.Question) {
+// newCounts returns requests for segments that the result cache has not seen.
+func (o *overload) newCounts() bench.Request {
 	o.rounds++
+	var counts []bench.Question
 	for _, q := range drawCounts(100+o.rounds, 1000*maxRules) {
 		counts = append(counts, q.Question)
 	}
-	return counts
-}
-
-// request is what a client of a bench.Loop does when the loop gives it a statement.
-type request func(ctx context.Context, statement string) error
-
-func (r request) Ask(ctx context.Context, q *bench.Question, c *bench.Constants) (int64, error) {
-	return 0, r(ctx, q.Text(c))
+	return bench.Asking(o.generated, counts, o.Client)
 }
 
 // outcomes counts how requests have ended.
@@ -113,17 +105,17 @@ type outcomes struct {
 }
 
 // of returns a request whose errors are counted, and so do not end the loop.
-func (o *outcomes) of(send request) request {
-	return func(ctx context.Context, statement string) error {
+func (o *outcomes) of(send bench.Request) bench.Request {
+	return func(ctx context.Context, client, n int) error {
 		sent := time.Now()
-		err := send(ctx, statement)
+		err := send(ctx, client, n)
 		took := time.Since(sent)
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		switch {
 		case err == nil:
 			o.answered = append(o.answered, took)
-		case errors.Is(err, errRefused):
+		case errors.Is(err, bench.ErrRefused):
 			if o.refused == 0 {
 				progress("the first refusal: " + err.Error())
 			}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/musterdb/muster/bench"
 	"github.com/musterdb/muster/bench/results"
-	"github.com/musterdb/muster/cluster/clustertest/served"
 	_ "github.com/musterdb/muster/storage/testnet"
 )
 
@@ -152,13 +151,13 @@ func TestOnlyA429CountsAsRefused(t *testing.T) {
 		w.WriteHeader(status)
 	}))
 	defer server.Close()
-	m := &muster{client: server.Client(), nodes: []*node{{Process: &served.Process{URL: server.URL}}}}
+	client := bench.NewClient(server.URL)
+	defer client.Close()
+	statuses := []string{"200", "429", "429", "503"}
 	var tally outcomes
-	send := tally.of(func(ctx context.Context, statement string) error { return m.run(ctx, statement) })
-	for _, status := range []string{"200", "429", "429", "503"} {
-		if err := send(t.Context(), status); err != nil {
-			t.Fatalf("%s ends the overload: %v", status, err)
-		}
+	send := tally.of(func(ctx context.Context, _, n int) error { return client.Run(ctx, statuses[n]) })
+	if _, err := (bench.Loop{Clients: 1, Requests: len(statuses)}).Run(t.Context(), send); err != nil {
+		t.Fatalf("an answer ends the overload: %v", err)
 	}
 	if len(tally.answered) != 1 || tally.refused != 2 || tally.failed != 1 {
 		t.Errorf("%d are answered, %d refused and %d failed", len(tally.answered), tally.refused, tally.failed)

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/musterdb/muster/bench"
 	"github.com/musterdb/muster/bench/results"
 )
 
@@ -44,12 +45,12 @@ func (s *session) measurePlainSQL(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	single, err := s.startLoaded(ctx, files, "--cache", "0")
+	single, err := s.startLoaded(ctx, files, uncached)
 	if err != nil {
 		return err
 	}
 	defer single.close()
-	cluster, err := s.startLoaded(ctx, files, "--cache", "0")
+	cluster, err := s.startLoaded(ctx, files, uncached)
 	if err != nil {
 		return err
 	}
@@ -74,7 +75,7 @@ func (s *session) measurePlainSQL(ctx context.Context) error {
 	table := s.table("plain-sql", "CPU ms, on "+results.Number(float64(b.gen.Contacts))+" contacts with URLs and ids")
 	for i, q := range questions {
 		for p, runs := range figures[i].runs {
-			table.Set(q.Name, peers[p].name(), milliseconds(slices.Min(runs)))
+			table.Set(q.Name, peers[p].name(), bench.Milliseconds(slices.Min(runs)))
 		}
 	}
 	return nil

@@ -31,12 +31,12 @@ func (s *session) compareQueries(ctx context.Context, b *base) error {
 	if err != nil {
 		return err
 	}
-	m, err := s.startLoaded(ctx, files, "--cache", "0")
+	m, err := s.startLoaded(ctx, files, uncached)
 	if err != nil {
 		return err
 	}
 	defer m.close()
-	if err := m.run(ctx, b.create...); err != nil {
+	if err := m.Run(ctx, b.create...); err != nil {
 		return err
 	}
 	if err := m.restart(ctx); err != nil {

@@ -1,13 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
 	"fmt"
 	"net"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -16,14 +20,23 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/served"
 )
 
-// muster is one server or a cluster on loopback, in a folder of its own. All requests go to the first node.
-type muster struct {
-	program string
+// setup says how servers are started. The zero value is a server that can grow into a cluster.
+type setup struct {
+	program string   // empty for the one that is measured
+	alone   bool     // it has no port for peers, as `muster serve` by default
+	secure  bool     // it has TLS and login, and the client is its administrator
 	options []string // of every node
-	dir     string
-	base    string // which the requests name
-	client  *http.Client
-	nodes   []*node
+}
+
+// uncached is the setup for measurements that repeat a query.
+var uncached = setup{options: []string{"--cache", "0"}}
+
+// muster is one server or a cluster on loopback, in a folder of its own, with a client of its first node.
+type muster struct {
+	setup
+	*bench.Client
+	dir   string
+	nodes []*node
 
 	commandTime time.Duration // processor time of the commands that have ended
 	batches     atomic.Uint64 // that writeEvents has sent
@@ -33,19 +46,23 @@ type muster struct {
 
 type node struct {
 	*served.Process
+	data        string // its folder
 	peerAddress string
 	args        []string
 }
 
-// startMuster starts a single server without data.
-func (s *session) startMuster(ctx context.Context, options ...string) (*muster, error) {
+// start starts a single server without data.
+func (s *session) start(ctx context.Context, how setup) (*muster, error) {
 	dir, err := os.MkdirTemp(s.dir, "servers-")
 	if err != nil {
 		return nil, err
 	}
-	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: overloadClients, DisableCompression: true}}
-	m := &muster{program: s.program, options: options, dir: dir, base: bench.Base, client: client}
-	_, err = execute(ctx, s.program, "admin", "certs", "--dir", filepath.Join(dir, "certs"))
+	m := &muster{setup: how, Client: bench.NewClient(""), dir: dir}
+	m.program = cmp.Or(m.program, s.program)
+	_, err = execute(ctx, m.program, "admin", "certs", "--dir", m.certs(), "--host", "127.0.0.1")
+	if err == nil && m.secure {
+		err = m.requireLogin()
+	}
 	if err == nil {
 		err = m.addNode(ctx)
 	}
@@ -53,12 +70,13 @@ func (s *session) startMuster(ctx context.Context, options ...string) (*muster, 
 		m.close()
 		return nil, err
 	}
+	m.URL = m.nodes[0].URL
 	return m, nil
 }
 
-// startLoaded starts a single server, and loads the base into it.
-func (s *session) startLoaded(ctx context.Context, files string, options ...string) (*muster, error) {
-	m, err := s.startMuster(ctx, options...)
+// startLoaded starts a single server, and loads a base into it.
+func (s *session) startLoaded(ctx context.Context, files string, how setup) (*muster, error) {
+	m, err := s.start(ctx, how)
 	if err != nil {
 		return nil, err
 	}
@@ -69,8 +87,25 @@ func (s *session) startLoaded(ctx context.Context, files string, options ...stri
 	return m, nil
 }
 
+func (m *muster) certs() string { return filepath.Join(m.dir, "certs") }
+
+// requireLogin gives the nodes TLS and an administrator's token, and the client what it needs for both.
+func (m *muster) requireLogin() error {
+	authority, err := os.ReadFile(filepath.Join(m.certs(), "ca.crt"))
+	if err != nil {
+		return err
+	}
+	m.Transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "127.0.0.1"}
+	m.Transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(authority)
+	m.Token = "mst_" + rand.Text() + rand.Text()
+	tokenFile := filepath.Join(m.dir, "token")
+	m.options = slices.Concat(m.options, []string{"--certs", m.certs(), "--tls", "--login", "--admin-token-file", tokenFile})
+	return os.WriteFile(tokenFile, []byte(m.Token), 0o600)
+}
+
 // close may be called again.
 func (m *muster) close() {
+	m.Close()
 	for _, n := range m.nodes {
 		n.Kill()
 	}
@@ -80,22 +115,25 @@ func (m *muster) close() {
 }
 
 // addNode starts a node, and returns when the cluster has settled.
-func (m *muster) addNode(ctx context.Context, options ...string) error {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return err
+func (m *muster) addNode(ctx context.Context, options ...string) (err error) {
+	n := &node{data: filepath.Join(m.dir, fmt.Sprint("node", len(m.nodes)))}
+	n.args = slices.Concat([]string{"serve", "--data", n.data, "--http", "127.0.0.1:0"}, m.options, options)
+	if !m.alone {
+		free, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			return err
+		}
+		n.peerAddress = free.Addr().String()
+		free.Close()
+		n.args = append(n.args, "--certs", m.certs(), "--peer", n.peerAddress)
 	}
-	n := &node{peerAddress: free.Addr().String()}
-	free.Close()
-	data := filepath.Join(m.dir, fmt.Sprint("node", len(m.nodes)))
-	n.args = []string{"serve", "--data", data, "--certs", filepath.Join(m.dir, "certs"), "--http", "127.0.0.1:0", "--peer", n.peerAddress}
-	n.args = append(n.args, m.options...)
-	n.args = append(n.args, options...)
 	if n.Process, err = served.Serve(exec.Command(m.program, n.args...)); err != nil {
 		return err
 	}
 	m.nodes = append(m.nodes, n)
-	_, err = execute(ctx, m.program, "admin", "status", "--wait", "--url", n.URL)
+	if !m.alone {
+		_, err = execute(ctx, m.program, "admin", "status", "--wait", "--url", n.URL)
+	}
 	return err
 }
 
@@ -118,22 +156,31 @@ func (m *muster) restart(ctx context.Context) error {
 	return err
 }
 
-// startAfter ends a single server by a signal, and returns the cost of its next start, up to the first answer.
-func (m *muster) startAfter(ctx context.Context, signal syscall.Signal) (cost, error) {
+// stop ends a single server by a signal, and keeps its data.
+func (m *muster) stop(signal syscall.Signal) error {
 	n := m.nodes[0]
 	if err := n.Signal(signal); err != nil {
-		return cost{}, err
+		return err
 	}
 	if err := n.Wait(); err != nil && signal != syscall.SIGKILL {
-		return cost{}, fmt.Errorf("stopping the server: %w\n%s", err, n.Log())
+		return fmt.Errorf("stopping the server: %w\n%s", err, n.Log())
 	}
+	return nil
+}
+
+// startAfter ends a single server by a signal, and returns the cost of its next start, up to the first answer.
+func (m *muster) startAfter(ctx context.Context, signal syscall.Signal) (cost, error) {
+	if err := m.stop(signal); err != nil {
+		return cost{}, err
+	}
+	n := m.nodes[0]
 	began := time.Now()
 	process, err := served.Serve(exec.Command(m.program, n.args...))
 	if err != nil {
 		return cost{}, err
 	}
-	n.Process = process
-	if err := m.run(ctx, "SELECT count(*) FROM contacts"); err != nil {
+	n.Process, m.URL = process, process.URL
+	if err := m.Run(ctx, "SELECT count(*) FROM contacts"); err != nil {
 		return cost{}, err
 	}
 	processor, err := n.processorTime()
@@ -143,15 +190,15 @@ func (m *muster) startAfter(ctx context.Context, signal syscall.Signal) (cost, e
 // load creates the base from generated files, as a user would.
 func (m *muster) load(ctx context.Context, files string) error {
 	progress("loading Muster")
-	if err := m.run(ctx, "CREATE BASE "+m.base); err != nil {
+	if err := m.Run(ctx, "CREATE BASE "+m.Base); err != nil {
 		return err
 	}
-	return m.command(ctx, "query", "--base", m.base, "-f", filepath.Join(files, loadScript))
+	return m.command(ctx, "query", "--base", m.Base, "-f", filepath.Join(files, loadScript))
 }
 
 // command runs the program as a client of the first node.
 func (m *muster) command(ctx context.Context, args ...string) error {
-	took, err := execute(ctx, m.program, append(args, "--url", m.nodes[0].URL)...)
+	took, err := execute(ctx, m.program, append(args, "--url", m.URL)...)
 	m.commandTime += took
 	return err
 }

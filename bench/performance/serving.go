@@ -31,7 +31,7 @@ func (s *session) measureServing(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	cluster, err := s.startLoaded(ctx, files)
+	cluster, err := s.startLoaded(ctx, files, setup{})
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func (s *session) measureServing(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	single, err := s.startLoaded(ctx, files)
+	single, err := s.startLoaded(ctx, files, setup{})
 	if err != nil {
 		return err
 	}

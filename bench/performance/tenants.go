@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -33,7 +32,7 @@ func (s *session) measureTenants(ctx context.Context) error {
 
 // measureSpread subtracts a server with one tenant, whose memory is mostly the process's own.
 func (s *session) measureSpread(ctx context.Context, table *results.Table, files string, spread int) error {
-	m, err := s.startMuster(ctx)
+	m, err := s.start(ctx, setup{})
 	if err != nil {
 		return err
 	}
@@ -60,11 +59,11 @@ func (s *session) measureSpread(ctx context.Context, table *results.Table, files
 
 // addTenant creates and fills a base, which later requests then name.
 func (m *muster) addTenant(ctx context.Context, number int, files string, spread int) error {
-	m.base = fmt.Sprint("tenant", number)
-	if err := m.run(ctx, fmt.Sprintf("CREATE BASE %s WITH (spread = %d)", m.base, spread)); err != nil {
+	m.Base = fmt.Sprint("tenant", number)
+	if err := m.Run(ctx, fmt.Sprintf("CREATE BASE %s WITH (spread = %d)", m.Base, spread)); err != nil {
 		return err
 	}
-	if err := m.run(ctx, generated(tenantContacts).Declarations()...); err != nil {
+	if err := m.Run(ctx, generated(tenantContacts).Declarations()...); err != nil {
 		return err
 	}
 	if err := m.postFile(ctx, files, "contacts", "contacts"); err != nil {
@@ -83,7 +82,7 @@ func (m *muster) postFile(ctx context.Context, files, table, route string) error
 	if err != nil {
 		return err
 	}
-	_, err = m.post(ctx, "/v1/bases/"+m.base+"/"+route, "application/vnd.apache.parquet", string(rows), io.Discard)
+	_, err = m.Post(ctx, "/v1/bases/"+m.Base+"/"+route, "application/vnd.apache.parquet", rows, nil)
 	return err
 }
 

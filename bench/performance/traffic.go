@@ -2,13 +2,8 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"strings"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/musterdb/muster/bench"
@@ -47,14 +42,17 @@ func (t traffic) measure(ctx context.Context) error {
 func (t traffic) measureCounts(ctx context.Context) error {
 	const each = 50 * maxRules
 	counts := drawCounts(2, 2*each)
-	latencies, _, err := concurrently(1, each, func(i int) error { return t.run(ctx, counts[i].Text(atClock)) })
+	countFrom := func(first int) bench.Request {
+		return func(ctx context.Context, _, n int) error { return t.Run(ctx, counts[first+n].Text(atClock)) }
+	}
+	single, err := bench.Loop{Clients: 1, Requests: each}.Run(ctx, countFrom(0))
 	if err != nil {
 		return err
 	}
-	_, elapsed, err := concurrently(clients, each, func(i int) error { return t.run(ctx, counts[each+i].Text(atClock)) })
-	t.set(fmt.Sprintf("segment counts per second, %d clients", clients), each/elapsed.Seconds())
-	t.set("a count of a single client, median ms", milliseconds(latencies.Median()))
-	t.set("the same, p99 ms", milliseconds(latencies.P99()))
+	many, err := bench.Loop{Clients: clients, Requests: each}.Run(ctx, countFrom(each))
+	t.set(fmt.Sprintf("segment counts per second, %d clients", clients), many.PerSecond())
+	t.set("a count of a single client, median ms", bench.Milliseconds(single.Runs.Median()))
+	t.set("the same, p99 ms", bench.Milliseconds(single.Runs.P99()))
 	return err
 }
 
@@ -64,14 +62,14 @@ func (t traffic) measureExports(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		runs, _, err := concurrently(1, 5, func(int) error {
-			_, err := t.query(ctx, q.Text(atClock), q.Format, io.Discard)
+		exported, err := bench.Loop{Clients: 1, Requests: 5}.Run(ctx, func(ctx context.Context, _, _ int) error {
+			_, err := t.Query(ctx, q.Text(atClock), q.Format, nil)
 			return err
 		})
 		if err != nil {
 			return err
 		}
-		t.set("one export as "+q.Name+", million rows per second", millionsPerSecond(rows, runs.Median()))
+		t.set("one export as "+q.Name+", million rows per second", millionsPerSecond(rows, exported.Runs.Median()))
 	}
 	return nil
 }
@@ -82,7 +80,7 @@ func (t traffic) measureWrites(ctx context.Context) error {
 		return err
 	}
 	took, err := t.costOf(func() error {
-		_, _, err := concurrently(clients, batches, func(int) error { return t.writeEvents(ctx, size) })
+		_, err := bench.Loop{Clients: clients, Requests: batches}.Run(ctx, t.writing(size))
 		return err
 	})
 	if err != nil {
@@ -105,55 +103,29 @@ func (t traffic) measureFailover(ctx context.Context) error {
 }
 
 func (t traffic) createWrittenEvent(ctx context.Context) error {
-	return t.run(ctx, "CREATE EVENT IF NOT EXISTS "+writtenEvent+" (category TEXT)")
+	return t.Run(ctx, "CREATE EVENT IF NOT EXISTS "+writtenEvent+" (category TEXT)")
 }
 
 // writeEvents posts one batch for random contacts, but for none of those that the large part erases.
 func (t traffic) writeEvents(ctx context.Context, n int) error {
 	r := rand.New(rand.NewPCG(t.batches.Add(1), 0))
-	now := time.Now().UTC().Format(instant)
-	var batch strings.Builder
-	batch.WriteString("contact,time,category\n")
-	for range n {
-		contact := t.generated.ContactID(erasures + r.IntN(t.generated.Contacts-erasures))
-		fmt.Fprintf(&batch, "%s,%sZ,cat_%02d\n", contact, now, r.IntN(30))
-	}
-	_, err := t.post(ctx, "/v1/bases/"+t.base+"/events/"+writtenEvent, "text/csv", batch.String(), io.Discard)
+	err := t.Send(ctx, "events/"+writtenEvent, bench.EventBatch(t.generated, r, erasures, n, time.Now()))
 	if err == nil {
 		t.written.Add(int64(n))
 	}
 	return err
 }
 
+// writing returns requests that each write a batch of events.
+func (t traffic) writing(size int) bench.Request {
+	return func(ctx context.Context, _, _ int) error { return t.writeEvents(ctx, size) }
+}
+
 func (t traffic) checkWritten(ctx context.Context) error {
-	stored, err := t.count(ctx, "SELECT count(*) FROM "+writtenEvent)
-	surplus := int64(stored) - t.written.Load()
+	stored, err := t.Count(ctx, "SELECT count(*) FROM "+writtenEvent)
+	surplus := stored - t.written.Load()
 	if err == nil && (surplus < 0 || surplus > t.uncertain) {
 		return fmt.Errorf("%d events were acknowledged and %d had no certain outcome, but %d are stored", t.written.Load(), t.uncertain, stored)
 	}
 	return err
-}
-
-// concurrently has some clients share n requests. Each sends its next as soon as it has an answer.
-func concurrently(clients, n int, request func(i int) error) (latencies bench.Spread, elapsed time.Duration, err error) {
-	latencies = make(bench.Spread, n)
-	failures := make([]error, clients)
-	var taken atomic.Int64
-	var group sync.WaitGroup
-	began := time.Now()
-	for client := range clients {
-		group.Go(func() {
-			for failures[client] == nil {
-				i := int(taken.Add(1)) - 1
-				if i >= n {
-					return
-				}
-				sent := time.Now()
-				failures[client] = request(i)
-				latencies[i] = time.Since(sent)
-			}
-		})
-	}
-	group.Wait()
-	return latencies, time.Since(began), errors.Join(failures...)
 }

@@ -157,7 +157,7 @@ func profileTo(name string) (stop func() error, err error) {
 
 // many asks by many clients over HTTP, with the server in the same process on the same cores.
 func (c *benchCmd) many(ctx context.Context, io streams, cfg gen.Config, url string) error {
-	remote := bench.NewRemote(url, bench.Base, bench.ManyClients)
+	remote := bench.NewClient(url)
 	defer remote.Close()
 	fmt.Fprintln(io.out)
 	profile := c.Profile

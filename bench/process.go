@@ -1,14 +1,10 @@
 package bench
 
 import (
-	"bytes"
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"net/url"
-	"strconv"
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -71,7 +67,7 @@ func (p *Process) encoded(ctx context.Context, q *Question, c *Constants) (rows 
 			err = fmt.Errorf("the answer was broken off: %v", broken)
 		}
 	}()
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, queryURL("http://127.0.0.1", p.base, q.Format), strings.NewReader(q.Text(c)))
+	r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://127.0.0.1"+queryPath(p.base, q.Format), strings.NewReader(q.Text(c)))
 	if err != nil {
 		return 0, err
 	}
@@ -80,7 +76,7 @@ func (p *Process) encoded(ctx context.Context, q *Question, c *Constants) (rows 
 	if w.status != http.StatusOK {
 		return 0, fmt.Errorf("the handler answered %d", w.status)
 	}
-	return rowsSaid(w.header)
+	return parseRows(cmp.Or(w.header.Get(rowsHeader), w.header.Get(http.TrailerPrefix+rowsHeader)))
 }
 
 // discarding takes an answer of the handler and keeps its headers.
@@ -130,84 +126,4 @@ func (s *counter) answer() int64 {
 		return s.first
 	}
 	return s.rows
-}
-
-// Remote asks a server over HTTP. It keeps a connection for each client.
-type Remote struct {
-	url, base string
-	http      *http.Client
-}
-
-// NewRemote returns an asker of the server at a URL, for so many clients at once, and as many that send.
-func NewRemote(server, base string, clients int) *Remote {
-	return &Remote{server, base, &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 2 * clients, DisableCompression: true}}}
-}
-
-// Close closes the connections.
-func (r *Remote) Close() { r.http.CloseIdleConnections() }
-
-// Ask asks the server and reads the answer to its end.
-func (r *Remote) Ask(ctx context.Context, q *Question, c *Constants) (int64, error) {
-	if q.Prepared {
-		return 0, errors.New("prepared questions are asked in process only")
-	}
-	format := q.Format
-	if format == "" {
-		format = "csv"
-	}
-	resp, err := r.post(ctx, queryURL(r.url, r.base, format), "text/plain", strings.NewReader(q.Text(c)))
-	if err != nil {
-		return 0, err
-	}
-	defer resp.Body.Close()
-	var head [32]byte
-	n, err := io.ReadFull(resp.Body, head[:])
-	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
-		return 0, err
-	}
-	if count, ok := bytes.CutPrefix(head[:n], []byte("count\n")); ok {
-		return strconv.ParseInt(string(bytes.TrimSpace(count)), 10, 64)
-	}
-	if _, err := io.Copy(io.Discard, resp.Body); err != nil {
-		return 0, err
-	}
-	if resp.Header.Get(rowsHeader) == "" {
-		return rowsSaid(resp.Trailer)
-	}
-	return rowsSaid(resp.Header)
-}
-
-// post sends a body and returns the server's answer, to be closed, if that is no error.
-func (r *Remote) post(ctx context.Context, url, contentType string, body io.Reader) (*http.Response, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, body)
-	if err != nil {
-		return nil, err
-	}
-	req.Header.Set("Content-Type", contentType)
-	resp, err := r.http.Do(req)
-	if err != nil {
-		return nil, err
-	}
-	if resp.StatusCode != http.StatusOK {
-		defer resp.Body.Close()
-		text, _ := io.ReadAll(io.LimitReader(resp.Body, 1000))
-		return nil, fmt.Errorf("the server answered %s: %s", resp.Status, text)
-	}
-	return resp, nil
-}
-
-func queryURL(server, base, format string) string {
-	return server + "/v1/query?" + url.Values{"base": {base}, "format": {format}}.Encode()
-}
-
-const rowsHeader = "Muster-Rows"
-
-// rowsSaid returns how many rows the server says that it has sent.
-func rowsSaid(h http.Header) (int64, error) {
-	for _, name := range []string{rowsHeader, http.TrailerPrefix + rowsHeader} {
-		if v := h.Get(name); v != "" {
-			return strconv.ParseInt(v, 10, 64)
-		}
-	}
-	return 0, errors.New("the answer does not say how many rows it has: it is not whole")
 }
