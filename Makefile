@@ -403,12 +403,15 @@ faults.processes: ## the same world on real servers, with HISTORIES=5 on one nod
 bench.overview:   ## muster bench: load, memory, restart and queries on CONTACTS generated contacts
 	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --clients 5s
 
-bench.live: CONTACTS = 10000000
-bench.live:       ## writes, restarts, a load and the steady state with 1,000 live segments; a quarter of an hour and 10 GB of disk; ARGS="--only steady"
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --living 1000 $(ARGS)
+# Most benchmarks are parts of bench/performance, whose -help lists what ARGS may have.
+measure_part = $(GO) run ./bench/performance -muster '$(abspath $(PROGRAM))' -contacts $(CONTACTS) -dir '$(BENCH_DIR)' -passes 1 -parts $(@:bench.%=%)
 
-bench.contact:    ## the segments of single contacts, among 1,000 of all kinds; ARGS=--keep takes the base that PART=overview has loaded
-	$(GO) run ./cmd/muster bench --contacts $(CONTACTS) --dir $(BENCH_DIR) --segments-of 1000 $(ARGS)
+bench.live: CONTACTS = 10000000
+bench.live: build ## writes, restarts, a load and the steady state with 1,000 live segments; a quarter of an hour and 10 GB of disk
+	$(measure_part) $(ARGS)
+
+bench.contact: build ## the segments of single contacts, among 1,000 of all kinds
+	$(measure_part) $(ARGS)
 
 bench.batches: build ## what small batches of events from many clients cost; ARGS may have options and an earlier program to compare with
 	$(GO) run ./bench/batches $(ARGS) ./muster

@@ -36,6 +36,7 @@ var parts = map[string]part{
 	"sql":      {measure: (*session).measurePlainSQL},
 	"overload": {measure: (*session).measureOverload},
 	"live":     {measure: (*session).measureLive},
+	"contact":  {measure: (*session).measureContact},
 	"tenants":  {measure: (*session).measureTenants},
 }
 
@@ -48,7 +49,7 @@ type session struct {
 	passes, liveSegments    int
 	overloadFor, liveFor    time.Duration
 	program, python         string
-	dir, record             string
+	dir, record, profile    string
 	parts, only             string
 
 	result *results.Run
@@ -68,7 +69,8 @@ func main() {
 	flag.StringVar(&s.only, "only", "", "in the part queries, only these, such as Q2,Q8")
 	flag.DurationVar(&s.overloadFor, "overload-for", 10*time.Second, "in the part overload, how long too many requests arrive")
 	flag.DurationVar(&s.liveFor, "live-for", time.Minute, "in the part live, how long each measurement of writes takes")
-	flag.IntVar(&s.liveSegments, "live-segments", 1000, "in the part live, how many segments there are")
+	flag.IntVar(&s.liveSegments, "live-segments", 1000, "in the parts live and contact, how many segments there are")
+	flag.StringVar(&s.profile, "profile", "", "in the parts live and contact, a file for the CPU profile of the steady state, or of single contacts")
 	flag.StringVar(&s.record, "record", "", "JSON file that gets the result after each part; other parts of the same program stay in it")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

@@ -164,34 +164,6 @@ func TestOnlyA429CountsAsRefused(t *testing.T) {
 	}
 }
 
-func TestLiveReport(t *testing.T) {
-	const report = `| | without | with 1000 live segments |
-|---|---:|---:|
-| transitions a second |  | 500 |
-| processor time, ms a second | 100 | 300 |
-| resident memory, MB | 20 | 30 |
-| answer to a batch of events, ms: p50 / p99 / slowest | 1.0 / 2.0 / 3.0 | 4.0 / 5.0 / 6.0 |
-| from write to watcher, ms: p50 / p99 / slowest |  | 7.0 / 8.0 / 9.0 |
-
-| with 1000 live segments | arrivals alone | steady state |
-|---|---:|---:|
-| transitions a second | 510 | 990 |
-`
-	table := &results.Table{Title: "live"}
-	if err := readLiveReport(report, 1000, table); err != nil {
-		t.Fatal(err)
-	}
-	for _, row := range []string{"| transitions per second | | 500 | 990 |", "| the same, p99 ms | 2.0 | 5.0 | |"} {
-		if !strings.Contains(table.Markdown(), row) {
-			t.Errorf("there is no row %q:\n%s", row, table.Markdown())
-		}
-	}
-	renamed := strings.Replace(report, "resident memory", "memory", 1)
-	if err := readLiveReport(renamed, 1000, new(results.Table)); err == nil {
-		t.Error("a report that lacks a row is accepted")
-	}
-}
-
 func TestWideQuestionsAllHaveSQL(t *testing.T) {
 	if got, want := len(wideBase(10).questions), len(bench.Wide()); got != want {
 		t.Errorf("%d of %d questions have SQL", got, want)

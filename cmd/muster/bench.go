@@ -36,13 +36,11 @@ type benchCmd struct {
 	Repeat   bool             `help:"Use the same constants in every run; only the clock advances."`
 	Keep     bool             `help:"Skip the load, and query the data of an earlier run."`
 
-	Only    []string      `help:"Only these queries, such as Q2,Q8. With --living, steady measures only the steady state." placeholder:"NAME"`
+	Only    []string      `help:"Only these queries, such as Q2,Q8." placeholder:"NAME"`
 	Runs    int           `help:"Runs of each query by one client; 0 leaves them out." default:"21"`
 	Clients time.Duration `help:"How long each measurement with many clients takes; 0s leaves them out." default:"0s"`
 	Profile string        `help:"File for a CPU profile of the queries by one client, or with --runs 0 by many, for go tool pprof." placeholder:"FILE"`
 	Loading string        `name:"profile-load" help:"File for a CPU profile of the load." placeholder:"FILE"`
-	Living  int           `help:"Measure the overhead of this many live segments on writes, restarts and a load. The writes run for --clients, or a minute." placeholder:"SEGMENTS"`
-	Contact int           `name:"segments-of" help:"Measure SHOW SEGMENTS OF CONTACT with this many segments." placeholder:"SEGMENTS"`
 	Explain bool          `help:"Show first how each query is run, and how much of the columns and events it reads."`
 }
 
@@ -58,11 +56,8 @@ func (c *benchCmd) Run(ctx context.Context, io streams) error {
 	if c.Contacts < 1 {
 		return usagef("--contacts must be at least 1")
 	}
-	if (c.Living > 0 || c.Contact > 0) && (c.Plain || c.NoEvents) {
-		return usagef("--living and --segments-of need the whole base and print their figures: leave --plain and --no-events out")
-	}
-	if c.Wide && (c.NoEvents || c.Living > 0 || c.Contact > 0 || c.Clients > 0) {
-		return usagef("--wide measures the load, the restart and single queries, and prints them: leave --no-events, --living, --segments-of and --clients out")
+	if c.Wide && (c.NoEvents || c.Clients > 0) {
+		return usagef("--wide measures the load, the restart and single queries, and prints them: leave --no-events and --clients out")
 	}
 	if c.NoEvents && c.Events > 0 {
 		return usagef("--events and --no-events contradict each other: leave one out")
@@ -90,12 +85,6 @@ func (c *benchCmd) Run(ctx context.Context, io streams) error {
 		if err := c.load(ctx, io, cfg, files, data); err != nil {
 			return err
 		}
-	}
-	if c.Contact > 0 {
-		return c.segmentsOf(ctx, io, cfg, data)
-	}
-	if c.Living > 0 {
-		return c.living(ctx, io, cfg, data)
 	}
 	return c.ask(ctx, io, cfg, data)
 }
@@ -130,19 +119,20 @@ func (c *benchCmd) load(ctx context.Context, io streams, cfg gen.Config, files, 
 	if _, _, err := ask(ctx, svc, bench.Base, "CREATE BASE "+bench.Base, false); err != nil {
 		return err
 	}
-	stop, err := profileTo(c.Loading)
+	fmt.Fprintf(io.out, "| load | rows | seconds | rows/s | durable after, p50 ms | p99 ms |\n|---|---:|---:|---:|---:|---:|\n")
+	err = bench.Profiled(c.Loading, func() error {
+		for part := range parse.Script(script(cfg, files, ".parquet")) {
+			if part.Err != nil {
+				return part.Err
+			}
+			if err := c.loadOne(ctx, io, svc, cl, part); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 	if err != nil {
 		return err
-	}
-	defer func() { err = errors.Join(err, stop()) }()
-	fmt.Fprintf(io.out, "| load | rows | seconds | rows/s | durable after, p50 ms | p99 ms |\n|---|---:|---:|---:|---:|---:|\n")
-	for part := range parse.Script(script(cfg, files, ".parquet")) {
-		if part.Err != nil {
-			return part.Err
-		}
-		if err := c.loadOne(ctx, io, svc, cl, part); err != nil {
-			return err
-		}
 	}
 	return memoryTable(ctx, io.out, svc)
 }

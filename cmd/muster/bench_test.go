@@ -39,38 +39,3 @@ func TestBench(t *testing.T) {
 		t.Errorf("the kept base answers %q, and did answer %q:\n%s", got, first[:1], out.String())
 	}
 }
-
-// TestBenchLiving runs the benchmark of live segments over a small base. It fails by itself unless the transitions add up.
-func TestBenchLiving(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED: -short: runs a benchmark")
-	}
-	var out, failed bytes.Buffer
-	args := []string{"bench", "--contacts", "3000", "--dir", t.TempDir(), "--living", "100", "--clients", "300ms"}
-	if code := run(context.Background(), args, streams{out: &out, err: &failed}); code != exitOK {
-		t.Fatalf("ended with %d: %s", code, failed.String())
-	}
-	if !regexp.MustCompile(`The [1-9][0-9]* transitions of the writes add up`).Match(out.Bytes()) {
-		t.Errorf("no transition was added up:\n%s", out.String())
-	}
-	if !regexp.MustCompile(`leave each of [1-9][0-9] lengths .* takes [0-9.]+ times`).Match(out.Bytes()) {
-		t.Errorf("the steady state was not measured:\n%s", out.String())
-	}
-	if !regexp.MustCompile(`a single CREATE holds.*\| [0-9]`).Match(out.Bytes()) {
-		t.Errorf("the stalls were not measured:\n%s", out.String())
-	}
-}
-
-func TestBenchSegmentsOf(t *testing.T) {
-	if testing.Short() {
-		t.Skip("SKIPPED: -short: runs a benchmark")
-	}
-	var out, failed bytes.Buffer
-	args := []string{"bench", "--contacts", "3000", "--dir", t.TempDir(), "--segments-of", "40", "--clients", "100ms"}
-	if code := run(context.Background(), args, streams{out: &out, err: &failed}); code != exitOK {
-		t.Fatalf("ended with %d: %s", code, failed.String())
-	}
-	if !regexp.MustCompile(`(?s)one contact, 40 segments \| 2000 \| [1-9].*the same, exact \| 3 \| [1-9]`).Match(out.Bytes()) {
-		t.Errorf("contacts are in no segments:\n%s", out.String())
-	}
-}

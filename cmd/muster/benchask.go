@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"runtime/pprof"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -117,42 +115,23 @@ func (c *benchCmd) one(ctx context.Context, io streams, cfg gen.Config, question
 	if err != nil {
 		return err
 	}
-	stop, err := profileTo(c.Profile)
-	if err != nil {
-		return err
-	}
 	draw := bench.Drawn
 	if c.Repeat {
 		draw = bench.Repeated
 	}
-	timings, err := bench.Measure(ctx, cfg, questions, c.Runs, draw, process)
-	if err == nil {
-		err = bench.MeasureAlone(ctx, cfg, timings, draw, process)
-	}
-	if err := errors.Join(err, stop()); err != nil {
+	var timings []bench.Timing
+	err = bench.Profiled(c.Profile, func() (err error) {
+		if timings, err = bench.Measure(ctx, cfg, questions, c.Runs, draw, process); err != nil {
+			return err
+		}
+		return bench.MeasureAlone(ctx, cfg, timings, draw, process)
+	})
+	if err != nil {
 		return err
 	}
 	bench.WriteTable(io.out, timings)
 	bench.GiveUp(ctx, io.out, cfg, timings, process)
 	return nil
-}
-
-// profileTo writes a CPU profile into a file, if it has a name, until stop is called.
-func profileTo(name string) (stop func() error, err error) {
-	if name == "" {
-		return func() error { return nil }, nil
-	}
-	f, err := os.Create(name)
-	if err != nil {
-		return nil, err
-	}
-	if err := pprof.StartCPUProfile(f); err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return func() error {
-		pprof.StopCPUProfile()
-		return f.Close()
-	}, nil
 }
 
 // many asks by many clients over HTTP, with the server in the same process on the same cores.
@@ -164,9 +143,5 @@ func (c *benchCmd) many(ctx context.Context, io streams, cfg gen.Config, url str
 	if c.Runs > 0 {
 		profile = "" // it holds what one client asked
 	}
-	stop, err := profileTo(profile)
-	if err != nil {
-		return err
-	}
-	return errors.Join(bench.Crowd(ctx, io.out, cfg, c.Only, c.Clients, remote), stop())
+	return bench.Profiled(profile, func() error { return bench.Crowd(ctx, io.out, cfg, c.Only, c.Clients, remote) })
 }

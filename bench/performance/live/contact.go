@@ -1,18 +1,13 @@
-package livebench
+package live
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
-	"time"
 
 	"github.com/musterdb/muster/bench"
+	"github.com/musterdb/muster/bench/results"
 )
 
 // comparesWithOthers finds the conditions that need the whole base.
@@ -21,31 +16,26 @@ var comparesWithOthers = regexp.MustCompile(`IN TOP|ntile|POPULATION|OF SAME`)
 // batchOfContacts is how many contacts a batch asks for.
 const batchOfContacts = 100
 
-// SegmentsOf measures what the segments of single contacts cost, on a copy of the base, and writes a table in Markdown. Of twenty
-// segments one is static, six are live and the others plain. Writes for cfg.For give the live ones a history.
-func SegmentsOf(ctx context.Context, w io.Writer, cfg Config) (err error) {
+// SegmentsOf fills a table with what the segments of single contacts cost. Of twenty segments one is static, six are live and the
+// others plain. Writes for cfg.For give the live ones a history.
+func SegmentsOf(ctx context.Context, cfg Config, table *results.Table) error {
 	r := &run{Config: cfg}
-	if r.dir, err = os.MkdirTemp(filepath.Dir(cfg.Data), "contact-"); err != nil {
-		return err
-	}
-	defer func() { _ = os.RemoveAll(r.dir) }()
-	if err := r.start(); err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, r.server.close(false)) }()
+	return r.onCopy(ctx, func(ctx context.Context) error { return r.segmentsOf(ctx, table) })
+}
+
+func (r *run) segmentsOf(ctx context.Context, table *results.Table) error {
 	var own, ranks []string
-	for _, cond := range conditions(cfg.Segments + len(rarer)) {
+	for _, cond := range conditions(r.Segments + len(rarer)) {
 		if comparesWithOthers.MatchString(cond) {
 			ranks = append(ranks, cond)
-		} else if len(own) < cfg.Segments {
+		} else if len(own) < r.Segments {
 			own = append(own, cond)
 		}
 	}
 	if err := r.createMixed(ctx, own); err != nil {
 		return err
 	}
-	fmt.Fprint(w, "| request | requests | segments of a contact | processor ms for a contact | median ms of a request |\n|---|---:|---:|---:|---:|\n")
-	if err := r.askForContacts(ctx, w, []contactRequest{
+	if err := r.askForContacts(ctx, table, []contactRequest{
 		{"the first, which compiles the conditions and reads a shard's transitions", 1, 1, ""},
 		{"the next, for 100 contacts, which reads those of the other shards", 1, batchOfContacts, ""},
 		{fmt.Sprintf("one contact, %d segments", len(own)), 2000, 1, ""},
@@ -54,11 +44,11 @@ func SegmentsOf(ctx context.Context, w io.Writer, cfg Config) (err error) {
 		return err
 	}
 	for i, cond := range ranks {
-		if _, _, err := r.server.ask(ctx, "CREATE SEGMENT rank%d AS %s", i, cond); err != nil {
+		if err := r.server.Run(ctx, fmt.Sprintf("CREATE SEGMENT rank%d AS %s", i, cond)); err != nil {
 			return err
 		}
 	}
-	return r.askForContacts(ctx, w, []contactRequest{
+	return r.askForContacts(ctx, table, []contactRequest{
 		{fmt.Sprintf("with %d more that compare with the population: the first with REFRESH", len(ranks)), 1, 1, " REFRESH EVERY 1h"},
 		{"the same, with the boundaries that it has kept", 2000, 1, " REFRESH EVERY 1h"},
 		{"the same, exact", 3, 1, ""},
@@ -74,7 +64,7 @@ func (r *run) createMixed(ctx context.Context, conds []string) error {
 		} else if i%20 >= 13 {
 			kind = "LIVE"
 		}
-		if _, _, err := r.server.ask(ctx, "CREATE %s SEGMENT s%d AS %s", kind, i, cond); err != nil {
+		if err := r.server.Run(ctx, fmt.Sprintf("CREATE %s SEGMENT s%d AS %s", kind, i, cond)); err != nil {
 			return err
 		}
 	}
@@ -93,36 +83,34 @@ type contactRequest struct {
 	option          string
 }
 
+const segmentsColumn = "segments of a contact"
+
 // askForContacts asks for other contacts each time. The processor time is that of the whole process, with its client.
-func (r *run) askForContacts(ctx context.Context, w io.Writer, requests []contactRequest) error {
+func (r *run) askForContacts(ctx context.Context, table *results.Table, requests []contactRequest) error {
 	for _, req := range requests {
-		var took bench.Spread
+		profile := ""
+		if req.times > 1000 && req.option == "" {
+			profile = r.Profile
+		}
+		var rush *bench.Rush
 		found, before := 0, bench.ProcessorTime()
-		err := r.profiledIf(req.times > 1000 && req.option == "", func() error {
-			for range req.times {
-				answer, t, err := r.server.ask(ctx, "SHOW SEGMENTS OF %s%s", r.rows.named(req.contacts), req.option)
-				if err != nil {
-					return err
-				}
-				took, found = append(took, t), found+bytes.Count(answer, []byte("\n"))-1
-			}
-			return nil
+		err := bench.Profiled(profile, func() (err error) {
+			rush, err = bench.Loop{Clients: 1, Requests: req.times}.Run(ctx, func(ctx context.Context, _, _ int) error {
+				answer, err := r.server.CSV(ctx, "SHOW SEGMENTS OF "+r.rows.named(req.contacts)+req.option)
+				found += strings.Count(answer, "\n") - 1
+				return err
+			})
+			return err
 		})
 		if err != nil {
 			return err
 		}
-		asked := req.times * req.contacts
-		fmt.Fprintf(w, "| %s | %d | %d | %s | %s |\n", req.what, req.times, found/asked,
-			bench.Millis((bench.ProcessorTime()-before)/time.Duration(asked)), bench.Millis(took.Median()))
+		asked := float64(req.times * req.contacts)
+		table.Set(req.what, segmentsColumn, float64(found)/asked)
+		table.Set(req.what, "CPU ms for a contact", bench.Milliseconds(bench.ProcessorTime()-before)/asked)
+		table.Set(req.what, "a request, median ms", bench.Milliseconds(rush.Runs.Median()))
 	}
 	return nil
-}
-
-func (r *run) profiledIf(wanted bool, work func() error) error {
-	if wanted {
-		return r.profiled(false, work)
-	}
-	return work()
 }
 
 // named draws contacts, and names them as SHOW SEGMENTS OF does.

@@ -1,4 +1,4 @@
-package livebench
+package live
 
 import (
 	"cmp"
@@ -78,21 +78,18 @@ func (r rows) changes(at time.Time) []byte {
 	return out
 }
 
-// traffic is trafficWhile for a time.
-func (r *run) traffic(ctx context.Context, length time.Duration) (bench.Spread, error) {
-	return r.trafficWhile(ctx, func(batch int) bool { return batch < int(length/batchEvery) })
-}
-
-// trafficWhile sends batches on their plan, whether or not those before are answered, and returns how long those of events took.
-func (r *run) trafficWhile(ctx context.Context, more func(batch int) bool) (answers bench.Spread, err error) {
+// traffic sends batches on their plan, whether or not those before are answered, and returns how long those of events took.
+func (r *run) traffic(ctx context.Context, length time.Duration) (answers bench.Spread, err error) {
 	var mu sync.Mutex
 	var sending sync.WaitGroup
 	begin := time.Now()
-	for i := 0; more(i) && ctx.Err() == nil; i++ {
+	for i := 0; i < int(length/batchEvery) && ctx.Err() == nil; i++ {
 		time.Sleep(time.Until(begin.Add(time.Duration(i) * batchEvery)))
 		target, body := r.batch(i%2 == 0)
 		sending.Go(func() {
-			took, failed := r.server.send(ctx, target, body)
+			sent := time.Now()
+			failed := r.server.Send(ctx, target, body)
+			took := time.Since(sent)
 			mu.Lock()
 			defer mu.Unlock()
 			if err = cmp.Or(err, failed); i%2 == 0 {
@@ -120,7 +117,7 @@ func (r *run) batch(ofEvents bool) (target string, body []byte) {
 func (r *run) watch(ctx context.Context) (stop func(), err error) {
 	r.probes.Clear()
 	ctx, cancel := context.WithCancel(ctx)
-	w, err := r.server.client.Watch(ctx, bench.Base, "WATCH SEGMENT probe")
+	w, err := r.server.library.Watch(ctx, bench.Base, "WATCH SEGMENT probe")
 	if err != nil {
 		cancel()
 		return nil, err
@@ -149,8 +146,9 @@ func (r *run) beside(ctx context.Context, pause time.Duration, work func() error
 	done := make(chan error)
 	go func() { done <- work() }()
 	for {
-		took, failed := r.server.send(ctx, "events/add_to_cart", r.rows.appendEvents(eventHeader(0), 0, 1, r.clock.now()))
-		answers, err = append(answers, took), cmp.Or(err, failed)
+		event, sent := r.rows.appendEvents(eventHeader(0), 0, 1, r.clock.now()), time.Now()
+		failed := r.server.Send(ctx, "events/add_to_cart", event)
+		answers, err = append(answers, time.Since(sent)), cmp.Or(err, failed)
 		select {
 		case failed := <-done:
 			return answers, cmp.Or(failed, err)

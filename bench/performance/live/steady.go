@@ -1,13 +1,9 @@
-package livebench
+package live
 
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -20,59 +16,23 @@ import (
 // In the steady state as many events pass the end of each window as arrive. A base reaches it after its longest window, half a year
 // here. So the benchmark writes those events alone which will leave a window while it measures.
 
-// phase is the cost of the benchmark's writes.
-type phase struct {
-	processor   time.Duration
-	transitions uint64
-	answers     bench.Spread
-}
-
-// steadyFigures compares the same writes to the same data, while nothing leaves a window and in the steady state.
-type steadyFigures struct {
-	arriving, steady phase
-	lengths          int // of windows
-}
-
-// Steady measures the steady state alone, on a copy of the base, and writes a table in Markdown.
-func Steady(ctx context.Context, w io.Writer, cfg Config) (err error) {
-	r := &run{Config: cfg}
-	if r.dir, err = os.MkdirTemp(filepath.Dir(cfg.Data), "steady-"); err != nil {
-		return err
-	}
-	defer func() { _ = os.RemoveAll(r.dir) }()
-	if err := r.start(); err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, r.server.close(false)) }()
-	if err := errors.Join(r.makeRoom(ctx), r.createAndWarm(ctx, namedSegments(cfg.Segments)...)); err != nil {
-		return err
-	}
-	if err := r.steadyState(ctx, true); err != nil {
-		return err
-	}
-	r.report(w, cfg)
-	return nil
-}
-
 // steadyState measures both phases. They begin at the same second of a minute, so that each has as many refreshes.
-func (r *run) steadyState(ctx context.Context, profiled bool) (err error) {
+func (r *run) steadyState(ctx context.Context) (err error) {
 	if r.Segments == 0 {
 		return nil
 	}
 	r.clock.stop()
 	first := r.clock.now().Truncate(time.Minute).Add(time.Minute + time.Second)
 	second := first.Add(r.For.Truncate(time.Minute) + 2*time.Minute)
-	starts := windowStarts(conditions(r.Segments), second)
-	for _, from := range starts {
+	for _, from := range windowStarts(conditions(r.Segments), second) {
 		if err := r.writePast(ctx, from); err != nil {
 			return err
 		}
 	}
-	r.lengths = len(starts)
-	if r.arriving, err = r.phaseAt(ctx, first, false); err != nil {
+	if r.arriving, err = r.phaseAt(ctx, first, ""); err != nil {
 		return err
 	}
-	r.steady, err = r.phaseAt(ctx, second, profiled)
+	r.steady, err = r.phaseAt(ctx, second, r.Profile)
 	return err
 }
 
@@ -104,7 +64,7 @@ func (r *run) writePast(ctx context.Context, from time.Time) error {
 		bodies[t] = r.rows.appendEvents(bodies[t], t, batchEvents, from.Add(after))
 	}
 	for t, body := range bodies {
-		if _, err := r.server.send(ctx, "events/"+gen.EventTypes[t].Name, body); err != nil {
+		if err := r.server.Send(ctx, "events/"+gen.EventTypes[t].Name, body); err != nil {
 			return err
 		}
 	}
@@ -112,7 +72,7 @@ func (r *run) writePast(ctx context.Context, from time.Time) error {
 }
 
 // phaseAt sets the clock, lets the server come to rest, and measures the writes beside one watcher.
-func (r *run) phaseAt(ctx context.Context, begin time.Time, profiled bool) (p phase, err error) {
+func (r *run) phaseAt(ctx context.Context, begin time.Time, profile string) (p phase, err error) {
 	sch, err := r.server.node.Schema(bench.Base)
 	if err != nil {
 		return p, err
@@ -123,7 +83,7 @@ func (r *run) phaseAt(ctx context.Context, begin time.Time, profiled bool) (p ph
 	}
 	r.server.node.WarmLive(ctx)
 	r.server.node.WriteImages(ctx)
-	defer func(entries, exits bench.Spread) { r.entries, r.exits = entries, exits }(r.entries, r.exits) // those are of the first table
+	defer func(entries, exits bench.Spread) { r.entries, r.exits = entries, exits }(r.entries, r.exits) // those are of the first phase
 	stop, err := r.watch(ctx)
 	if err != nil {
 		return p, err
@@ -131,7 +91,7 @@ func (r *run) phaseAt(ctx context.Context, begin time.Time, profiled bool) (p ph
 	defer stop()
 	r.rows.Rand = rand.New(rand.NewPCG(r.Base.Seed, uint64(begin.Unix())))
 	recorded, _ := r.server.node.Transitions(sch)
-	err = r.profiledIf(profiled, func() (err error) {
+	err = bench.Profiled(profile, func() (err error) {
 		before := bench.ProcessorTime()
 		r.clock.start()
 		p.answers, err = r.traffic(ctx, r.For)
@@ -141,14 +101,4 @@ func (r *run) phaseAt(ctx context.Context, begin time.Time, profiled bool) (p ph
 	p.transitions, _ = r.server.node.Transitions(sch)
 	p.transitions -= recorded
 	return p, err
-}
-
-func (f *steadyFigures) report(w io.Writer, cfg Config) {
-	a, s, seconds := &f.arriving, &f.steady, cfg.For.Seconds()
-	fmt.Fprintf(w, "| with %d live segments | arrivals alone | steady state |\n|---|---:|---:|\n", cfg.Segments)
-	fmt.Fprintf(w, "| transitions a second | %.0f | %.0f |\n", float64(a.transitions)/seconds, float64(s.transitions)/seconds)
-	fmt.Fprintf(w, "| processor time, ms a second | %.0f | %.0f |\n", 1000*a.processor.Seconds()/seconds, 1000*s.processor.Seconds()/seconds)
-	fmt.Fprintf(w, "| answer to a batch of events, ms: p50 / p99 / slowest | %s | %s |\n", quantiles(a.answers), quantiles(s.answers))
-	fmt.Fprintf(w, "\nIn the steady state as many events leave each of %d lengths of windows as arrive. It takes %.1f times the processor time of arrivals alone.\n",
-		f.lengths, s.processor.Seconds()/a.processor.Seconds())
 }

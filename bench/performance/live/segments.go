@@ -1,4 +1,4 @@
-package livebench
+package live
 
 import (
 	"fmt"

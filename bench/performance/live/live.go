@@ -1,15 +1,15 @@
-// Package livebench owns the benchmark of live segments: the same writes, restarts and load on two copies of the benchmark's base,
-// one without live segments and one with them. It fails unless the transitions add up to the members. It also measures
-// the steady state (Steady), and what the segments of one contact cost (SegmentsOf).
-package livebench
+// Package live measures live segments: the same writes, restarts and load on two copies of the generated base, one without live segments
+// and one with them. It also measures what the segments of one contact cost.
+//
+// Unlike the other servers of bench/performance, this one runs in the benchmark's own process. The benchmark must stop its clock to
+// check the transitions, and move it to reach the steady state.
+package live
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"math/rand/v2"
@@ -17,7 +17,6 @@ import (
 	"path/filepath"
 	"runtime/debug"
 	"slices"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -25,7 +24,7 @@ import (
 
 	"github.com/musterdb/muster/bench"
 	"github.com/musterdb/muster/bench/gen"
-	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/bench/results"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -36,17 +35,13 @@ type Config struct {
 	Data     string // a data folder with the base, which stays as it is
 	Segments int
 	For      time.Duration // of the writes that are measured
-	// Copy runs a COPY statement, as the command line does.
-	Copy func(ctx context.Context, to *client.Client, statement string) error
-	// Profile is called before the writes, or the load, beside live segments, and what it returns after them.
-	Profile func(load bool) (stop func() error, err error)
+	Profile  string        // a file for the CPU profile of the steady state, or of single contacts; may be empty
 }
 
 // run is the measurement on one copy.
 type run struct {
 	Config
 	figures
-	steadyFigures
 	dir    string
 	clock  clock
 	server *subject
@@ -56,26 +51,16 @@ type run struct {
 	inside atomic.Int64 // probes that the watcher has seen enter and not leave
 }
 
-// Run measures and writes a table in Markdown.
-func Run(ctx context.Context, w io.Writer, cfg Config) error {
-	dir, err := os.MkdirTemp(filepath.Dir(cfg.Data), "living-")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.RemoveAll(dir) }()
-	if err := writeLoad(dir, cfg.Base); err != nil {
-		return err
-	}
-	without, with := &run{Config: cfg, dir: dir}, &run{Config: cfg, dir: dir}
+// Measure fills both tables. It fails unless the transitions add up to the members.
+func Measure(ctx context.Context, cfg Config, summary, details *results.Table) error {
+	without, with := &run{Config: cfg}, &run{Config: cfg}
 	without.Segments = 0
 	for _, r := range []*run{without, with} {
-		if err := r.measure(ctx); err != nil {
+		if err := r.onCopy(ctx, r.makeRoom, r.create, r.checkedWrites, r.restarts, r.load, r.steadyState); err != nil {
 			return err
 		}
 	}
-	report(w, cfg, &without.figures, &with.figures)
-	fmt.Fprintln(w)
-	with.report(w, cfg)
+	report(summary, details, without, with)
 	return nil
 }
 
@@ -116,38 +101,38 @@ func copyData(from, to string) error {
 
 func (r *run) data() string { return filepath.Join(r.dir, "data") }
 
-// start opens a server on a copy of the base.
-func (r *run) start() (err error) {
-	r.rows, r.clock.at = rows{r.Base, rand.New(rand.NewPCG(r.Base.Seed, 2))}, r.Base.Clock.Add(time.Hour)
-	r.clock.start()
-	if err := errors.Join(os.RemoveAll(r.data()), copyData(r.Data, r.data())); err != nil {
+// onCopy opens a server on a copy of the base, and takes the steps up to the first that fails.
+func (r *run) onCopy(ctx context.Context, steps ...func(context.Context) error) (err error) {
+	if r.dir, err = os.MkdirTemp(filepath.Dir(r.Data), "copy-"); err != nil {
+		return err
+	}
+	defer func() {
+		if r.server != nil {
+			err = errors.Join(err, r.server.close(false))
+		}
+		err = errors.Join(err, os.RemoveAll(r.dir))
+	}()
+	if err := errors.Join(copyData(r.Data, r.data()), writeLoad(r.dir, r.Base)); err != nil {
 		return err
 	}
 	syscall.Sync() // else the first writes would wait for the copy
-	r.server, err = open(r.data(), &r.clock)
-	return err
-}
-
-func (r *run) measure(ctx context.Context) (err error) {
-	if err := r.start(); err != nil {
+	r.rows, r.clock.at = rows{r.Base, rand.New(rand.NewPCG(r.Base.Seed, 2))}, r.Base.Clock.Add(time.Hour)
+	r.clock.start()
+	if r.server, err = open(r.data(), &r.clock); err != nil {
 		return err
 	}
-	steady := func(ctx context.Context) error { return r.steadyState(ctx, false) }
-	for _, step := range []func(context.Context) error{r.makeRoom, r.create, r.checkedWrites, r.restarts, r.load, steady} {
-		if err = step(ctx); err != nil {
-			break
+	for _, step := range steps {
+		if err := step(ctx); err != nil {
+			return err
 		}
 	}
-	if r.server != nil {
-		err = errors.Join(err, r.server.close(false))
-	}
-	return err
+	return nil
 }
 
 // makeRoom sends events to all tiles. The base has whole seconds, and the first event with milliseconds has its tile laid out anew.
 func (r *run) makeRoom(ctx context.Context) error {
 	for t, e := range gen.EventTypes {
-		if _, err := r.server.send(ctx, "events/"+e.Name, r.rows.appendEvents(eventHeader(t), t, r.Base.Contacts/500+1, r.clock.now())); err != nil {
+		if err := r.server.Send(ctx, "events/"+e.Name, r.rows.appendEvents(eventHeader(t), t, r.Base.Contacts/500+1, r.clock.now())); err != nil {
 			return err
 		}
 	}
@@ -183,7 +168,8 @@ func (r *run) checkedWrites(ctx context.Context) error {
 	}
 	defer r.clock.start()
 	recorded, _ := r.server.node.Transitions(sch)
-	if err := r.addUp(ctx, sub, int(recorded-before), members); err != nil {
+	r.first.transitions = recorded - before
+	if err := addUp(ctx, sub, int(r.first.transitions), members); err != nil {
 		return err
 	}
 	for _, seg := range sch.Segments {
@@ -202,15 +188,11 @@ func (r *run) count(ctx context.Context, sch *schema.Schema) (map[schema.Segment
 		if !seg.Live() {
 			continue
 		}
-		answer, took, err := r.server.ask(ctx, "COUNT %s", seg.Text)
+		count, err := r.server.Count(ctx, "COUNT "+seg.Text)
 		if err != nil {
 			return nil, err
 		}
-		r.evaluatedTwice += took
-		_, number, _ := bytes.Cut(answer, []byte("\n"))
-		if members[seg.ID], err = strconv.ParseInt(string(bytes.TrimSpace(number)), 10, 64); err != nil {
-			return nil, err
-		}
+		members[seg.ID] = count
 	}
 	return members, r.server.node.RefreshLive(ctx, sch)
 }
@@ -219,15 +201,15 @@ func (r *run) count(ctx context.Context, sch *schema.Schema) (map[schema.Segment
 const longestWait = time.Minute
 
 // addUp applies so many transitions to numbers of members.
-func (r *run) addUp(ctx context.Context, sub *node.Subscription, recorded int, members map[schema.SegmentID]int64) error {
-	for r.transitions < recorded {
+func addUp(ctx context.Context, sub *node.Subscription, recorded int, members map[schema.SegmentID]int64) error {
+	for added := 0; added < recorded; {
 		soon, cancel := context.WithTimeout(ctx, longestWait)
 		list, err := sub.Next(soon, 4096)
 		cancel()
 		if err != nil {
-			return fmt.Errorf("after %d of %d transitions: %w", r.transitions, recorded, err)
+			return fmt.Errorf("after %d of %d transitions: %w", added, recorded, err)
 		}
-		r.transitions += len(list)
+		added += len(list)
 		for i := range list {
 			if list[i].Entered {
 				members[list[i].Segment]++
@@ -244,12 +226,12 @@ func (r *run) watchedWrites(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	err = r.profiled(false, func() error { return r.writes(ctx) })
+	err = r.writes(ctx)
 	time.Sleep(probeWindow) // the last probes leave while nobody writes
 	err = cmp.Or(err, r.awaitProbes(ctx))
 	stop()
 	if err == nil && len(r.entries) == 0 && r.For > 5*probeWindow { // in a shorter run one stall can outlast all probes
-		err = errors.New("no probe reached the watcher; load the base anew if its clock is ahead of the benchmark's")
+		err = errors.New("no probe reached the watcher")
 	}
 	if err == nil && len(r.entries) != len(r.exits) {
 		err = fmt.Errorf("of %d probes that entered, %d left", len(r.entries), len(r.exits))
@@ -265,23 +247,12 @@ func (r *run) awaitProbes(ctx context.Context) error {
 	return ctx.Err()
 }
 
-func (r *run) profiled(load bool, work func() error) error {
-	if r.Segments == 0 {
-		return work()
-	}
-	stop, err := r.Profile(load)
-	if err != nil {
-		return err
-	}
-	return errors.Join(work(), stop())
-}
-
 func (r *run) writes(ctx context.Context) (err error) {
 	r.rows.Rand = rand.New(rand.NewPCG(r.Base.Seed, 3)) // how much was drawn so far depends on how long the steps before took
 	debug.FreeOSMemory()
 	before := bench.ProcessorTime()
-	r.answers, err = r.traffic(ctx, r.For)
-	r.processor = bench.ProcessorTime() - before
+	r.first.answers, err = r.traffic(ctx, r.For)
+	r.first.processor = bench.ProcessorTime() - before
 	for _, u := range r.server.node.ProcessUsage() {
 		if u.Name == "resident" {
 			r.resident = u.Bytes
@@ -311,25 +282,20 @@ func (r *run) restarts(ctx context.Context) (err error) {
 	return nil
 }
 
+// loadPause is the time between two single writes beside a load.
+const loadPause = 20 * time.Millisecond
+
 func (r *run) load(ctx context.Context) (err error) {
 	r.server.node.WarmLive(ctx)
-	stopSyncs, err := timeSyncs(filepath.Join(r.dir, "synced"))
-	if err != nil {
-		return err
-	}
 	begin := time.Now()
 	r.besideLoad, err = r.beside(ctx, loadPause, func() error {
-		return r.profiled(true, func() error {
-			for _, e := range gen.EventTypes {
-				if err := r.Copy(ctx, r.server.client, fmt.Sprintf("COPY %s FROM '%s'", e.Name, filepath.Join(r.dir, e.Name+".csv"))); err != nil {
-					return err
-				}
+		for _, e := range gen.EventTypes {
+			if err := r.server.copyFrom(ctx, e.Name, filepath.Join(r.dir, e.Name+".csv")); err != nil {
+				return err
 			}
-			return nil
-		})
+		}
+		return nil
 	})
 	r.loaded = time.Since(begin)
-	syncs, failed := stopSyncs()
-	r.syncsBesideLoad = syncs
-	return errors.Join(err, failed)
+	return err
 }
