@@ -413,14 +413,14 @@ bench.live: build ## writes, restarts, a load and the steady state with 1,000 li
 bench.contact: build ## the segments of single contacts, among 1,000 of all kinds
 	$(measure_part) $(ARGS)
 
-bench.batches: build ## what small batches of events from many clients cost; ARGS may have options and an earlier program to compare with
-	$(GO) run ./bench/batches $(ARGS) ./muster
+bench.batches: build ## what small batches of events from many clients cost; ARGS="-beside PROGRAM" compares with an earlier program
+	$(measure_part) -turn 3s $(ARGS)
 
-bench.sends: build ## what a send to half of 10 million contacts costs beside a load of its events, and its pages; ARGS may have -contacts
-	$(GO) run ./bench/sends $(ARGS) ./muster
+bench.sends: build ## what a send to half of ten times CONTACTS costs beside a load of its events and a campaign, and its pages
+	$(measure_part) $(ARGS)
 
-bench.frontends: build ## TLS, Flight SQL and PostgreSQL's protocol beside plain HTTP and COPY, and latency beside stalled clients; two minutes, less with ARGS="-rounds 1"
-	$(GO) run ./bench/frontends $(ARGS)
+bench.frontends: build ## TLS, Flight SQL, PostgreSQL's protocol and tracking beside plain HTTP and COPY, and latency beside stalled clients; some minutes
+	$(measure_part) $(ARGS)
 	python3 -B bench/clients/export.py
 
 bench.export:     ## rows a second through HTTP to clients of several kinds, over the base that PART=overview has loaded

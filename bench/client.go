@@ -107,6 +107,15 @@ func (c *Client) Count(ctx context.Context, statement string) (int64, error) {
 	return strconv.ParseInt(strings.TrimSpace(number), 10, 64)
 }
 
+// ExpectRows fails unless a table has so many rows. A WHERE may follow its name.
+func (c *Client) ExpectRows(ctx context.Context, table string, want int) error {
+	rows, err := c.Count(ctx, "SELECT count(*) FROM "+table)
+	if err == nil && rows != int64(want) {
+		return fmt.Errorf("%s has %d rows instead of %d", table, rows, want)
+	}
+	return err
+}
+
 // Send writes rows of CSV, and returns when they are durable. The target is "contacts", or "events/" and a type.
 func (c *Client) Send(ctx context.Context, target string, rows []byte) error {
 	_, err := c.Post(ctx, "/v1/bases/"+c.Base+"/"+target, "text/csv", rows, nil)

@@ -1,4 +1,4 @@
-"""Compares an export by Flight with Arrow over HTTP, both with TLS and read by pyarrow. bench/frontends does so with Go's clients."""
+"""Compares an export by Flight with Arrow over HTTP, both with TLS and read by pyarrow. bench/performance does so with Go's clients."""
 
 import http.client
 import os

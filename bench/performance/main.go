@@ -1,4 +1,5 @@
-// Command performance measures the figures of docs/explanation/performance.md. It starts Muster's servers, and DuckDB and ClickHouse
+// Command performance is the harness of the benchmarks for contributors. It starts Muster's servers on loopback, and measures the parts
+// that -parts names. By default these are the figures of docs/explanation/performance.md, for which it also starts DuckDB and ClickHouse
 // in Python, over the same generated files. An answer that differs between them stops the run. It needs Linux.
 package main
 
@@ -8,10 +9,12 @@ import (
 	"flag"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -36,8 +39,13 @@ var parts = map[string]part{
 	"sql":      {measure: (*session).measurePlainSQL},
 	"overload": {measure: (*session).measureOverload},
 	"live":     {measure: (*session).measureLive},
-	"contact":  {measure: (*session).measureContact},
 	"tenants":  {measure: (*session).measureTenants},
+
+	// The manual has no figures of these.
+	"contact":   {measure: (*session).measureContact},
+	"batches":   {measure: (*session).measureBatches},
+	"sends":     {measure: (*session).measureSends},
+	"frontends": {measure: (*session).measureFrontends},
 }
 
 // minContacts makes a base in which every value that the questions name occurs.
@@ -45,12 +53,15 @@ const minContacts = 10_000
 
 // session is what the flags say, and what has been measured.
 type session struct {
-	contacts, runs, threads int
-	passes, liveSegments    int
-	overloadFor, liveFor    time.Duration
-	program, python         string
-	dir, record, profile    string
-	parts, only             string
+	contacts, runs, threads   int
+	passes, liveSegments      int
+	overloadFor, liveFor      time.Duration
+	rounds                    int // of a comparison
+	turn                      time.Duration
+	batchClients, batchEvents int
+	program, beside, python   string
+	dir, record, profile      string
+	parts, only               string
 
 	result *results.Run
 	pass   *pass // the current one
@@ -60,16 +71,23 @@ func main() {
 	var s session
 	flag.StringVar(&s.program, "muster", "./muster", "the program to measure")
 	flag.StringVar(&s.python, "python", "python3", "a Python with the packages of requirements.txt")
-	flag.StringVar(&s.parts, "parts", "serving,large,queries,sql,overload,live,tenants", "what to measure; billion is large with ten times the events")
+	flag.StringVar(&s.parts, "parts", "serving,large,queries,sql,overload,live,tenants",
+		"what to measure, of "+strings.Join(slices.Sorted(maps.Keys(parts)), ", ")+"; docs/contributing/benchmarks.md explains them")
 	flag.IntVar(&s.passes, "passes", 3, "passes of each part but billion, of which the median counts")
-	flag.IntVar(&s.contacts, "contacts", 1_000_000, "contacts of the base; the large one has ten times as many, and the wide one half")
+	flag.IntVar(&s.contacts, "contacts", 1_000_000, "contacts of the base; large and sends take ten times as many, the wide base half, and frontends a quarter")
 	flag.StringVar(&s.dir, "dir", "/tmp/muster-bench", "folder for the servers' data, and for generated files, which are kept")
 	flag.IntVar(&s.runs, "runs", 3, "runs of each query and export in a pass, of which the quickest counts")
 	flag.IntVar(&s.threads, "threads", 1, "threads of each peer; with one they need the least processor time")
-	flag.StringVar(&s.only, "only", "", "in the part queries, only these, such as Q2,Q8")
+	flag.StringVar(&s.only, "only", "",
+		"in the part queries, only these, such as Q2,Q8; in frontends, some of ingest, counts, export, postgres, stalls, connections, tracking")
 	flag.DurationVar(&s.overloadFor, "overload-for", 10*time.Second, "in the part overload, how long too many requests arrive")
 	flag.DurationVar(&s.liveFor, "live-for", time.Minute, "in the part live, how long each measurement of writes takes")
 	flag.IntVar(&s.liveSegments, "live-segments", 1000, "in the parts live and contact, how many segments there are")
+	flag.IntVar(&s.rounds, "rounds", 5, "in the parts batches and frontends, turns of each side; counts and exports take seven times as many, of a third of the length")
+	flag.DurationVar(&s.turn, "turn", 600*time.Millisecond, "the length of such a turn")
+	flag.IntVar(&s.batchClients, "batch-clients", 16, "in the part batches, clients, each with one request at a time")
+	flag.IntVar(&s.batchEvents, "batch-events", 10, "in the part batches, events of a batch")
+	flag.StringVar(&s.beside, "beside", "", "in the part batches, another program, which is measured in turns with -muster")
 	flag.StringVar(&s.profile, "profile", "", "in the parts live and contact, a file for the CPU profile of the steady state, or of single contacts")
 	flag.StringVar(&s.record, "record", "", "JSON file that gets the result after each part; other parts of the same program stay in it")
 	flag.Parse()
@@ -85,8 +103,8 @@ func (s *session) run(ctx context.Context) (err error) {
 	if s.runs < 1 || s.runs > maxRuns {
 		return fmt.Errorf("-runs must be from 1 to %d", maxRuns)
 	}
-	if s.passes < 1 || s.liveSegments < 1 || s.overloadFor <= 0 || s.liveFor <= 0 {
-		return errors.New("-passes, -live-segments, -live-for and -overload-for must be positive")
+	if min(s.passes, s.rounds, s.liveSegments, s.batchClients, s.batchEvents) < 1 || min(s.overloadFor, s.liveFor, s.turn) <= 0 {
+		return errors.New("-passes, -rounds, -turn, -batch-clients, -batch-events, -live-segments, -live-for and -overload-for must be positive")
 	}
 	if s.contacts < minContacts {
 		return fmt.Errorf("-contacts must be at least %d", minContacts)

@@ -128,6 +128,30 @@ func TestEachFigureIsTheMedianOfItsPasses(t *testing.T) {
 	}
 }
 
+func TestComparisonDividesWithinEachRound(t *testing.T) {
+	var order []string
+	taking := func(name string, values ...float64) side {
+		return side{name, func() ([]float64, error) {
+			order = append(order, name)
+			value := values[0]
+			values = values[1:]
+			return []float64{value}, nil
+		}}
+	}
+	s := session{pass: &pass{}}
+	if err := s.compare("rates", 3, []string{"rate"}, taking("A", 10, 20, 40), taking("B", 30, 10, 80)); err != nil {
+		t.Fatal(err)
+	}
+	const want = `| rates | rate | ratio to the first row |
+|---|--:|--:|
+| A | 20 | 1.0 |
+| B | 30 | 2.0 |
+`
+	if got := s.pass.tables[0].Markdown(); got != want || strings.Join(order, "") != "ABBAAB" {
+		t.Errorf("the turns were %v, with\n%s\nwant\n%s", order, got, want)
+	}
+}
+
 func TestPauseBetweenBurstsIsNotQuiet(t *testing.T) {
 	shares := []float64{0.9, 0.04, 0.04, 0.5, 0.04, 0.04, 0.04, 0.9}
 	sampled := 0
