@@ -336,11 +336,6 @@ func (s *Session) withRevocation(err error) error {
 	return copied.WithHint("rows that came before may be stored")
 }
 
-// RequireAdmin refuses a caller who does not administer the server. what names the operator's request, such as "profile".
-func (s *Session) RequireAdmin(ctx context.Context, what string) error {
-	return s.require(ctx, policy.Server(what))
-}
-
 // RequireMonitor is RequireAdmin for what the role monitor may see too, such as "metrics".
 func (s *Session) RequireMonitor(ctx context.Context, what string) error {
 	return s.require(ctx, policy.Monitor(what))

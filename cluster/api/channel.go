@@ -138,7 +138,7 @@ func (x *execution) alterChannel(ctx context.Context, stmt *ast.AlterChannel) er
 // putChannel stores a channel, or answers its dry run.
 func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (*channelChange, error)) error {
 	sch, err := x.schema()
-	if err := cmp.Or(err, x.node.NeedVersion(catalog.VersionOfChannels)); err != nil {
+	if err != nil {
 		return err
 	}
 	c, err := bound(sch)

@@ -52,12 +52,7 @@ func (s *Session) CheckIn(ctx context.Context, base, text string, dialect ast.Di
 	return s.check(ctx, req, &parsed{stmt: stmt, dialect: dialect}, false)
 }
 
-// CheckCondition is Check for a condition alone. Stmt is its COUNT; the canonical text and all places are those of the condition.
-func (s *Session) CheckCondition(ctx context.Context, base, text string) Checked {
-	return s.CheckConditionIn(ctx, base, text, ast.Muster)
-}
-
-// CheckConditionIn is CheckCondition in a dialect.
+// CheckConditionIn is CheckIn for a condition alone. Stmt is its COUNT; the canonical text and all places are those of the condition.
 func (s *Session) CheckConditionIn(ctx context.Context, base, text string, dialect ast.Dialect) Checked {
 	req := Request{Base: base, Text: text, Dialect: dialect}
 	ctx, memory, err := s.reserveForPlan(ctx, base, text, editedTokenBytes)

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
@@ -28,15 +27,6 @@ func (x *execution) alterOptions(ctx context.Context, stmt *ast.AlterOptions) er
 		}
 	}
 	return x.confirm(err, "%s %s changed", kindName(stmt.Kind), stmt.Name.Name)
-}
-
-// author returns the name that a new version of a segment records. It is empty while the cluster cannot store one, so that segments
-// can be created during an upgrade.
-func (s *Session) author() string {
-	if s.node.NeedVersion(catalog.VersionOfDescriptions) != nil {
-		return ""
-	}
-	return s.name()
 }
 
 func checkShowVersions(_ *execution, stmt *ast.ShowVersions, sch *schema.Schema, _ bind.Options) error {

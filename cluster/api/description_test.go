@@ -168,23 +168,6 @@ func TestErasureReachesVersions(t *testing.T) {
 	}
 }
 
-func TestDescriptionsWaitForTheirVersion(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "muster.json"), []byte(`{"product": "muster", "format": 11}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s := newRecordedShop(t, node.Config{Dir: dir, ManualFinalize: true})
-	s.shows(
-		"CREATE SEGMENT s AS n > 1 WITH (labels = 'a')", "needs version 8",
-		"ALTER ATTRIBUTE n WITH (display_name = 'N')", "needs version 8",
-		"ALTER EVENT buy WITH (display_name = 'Order')", "needs version 8",
-		"ALTER EVENT buy amount WITH (display_name = 'Value')", "needs version 8",
-	)
-	converse(t, withToken(t, s.Session, "ann ROLES define ON shop"), "CREATE SEGMENT s AS n > 1\nCREATE OR REPLACE SEGMENT s AS n > 2")
-	wantVersions(t, s.Session, "SEGMENT s", "null condition n > 2")
-}
-
 func TestDisplayNames(t *testing.T) {
 	t.Parallel()
 	s := openService(t)

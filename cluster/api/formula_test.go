@@ -5,10 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/formula"
-	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
 )
 
@@ -92,30 +89,6 @@ func TestNobodySeesAFormula(t *testing.T) {
 		COUNT id IN (SELECT contact FROM buy GROUP BY 1 HAVING count_if(amount > 5) = 2 AND count(DISTINCT (sku, amount)) = 2) => 1
 		SELECT extract(day FROM span) FROM (SELECT max(time) - min(time) AS span FROM buy) b => 21
 		SELECT 1, round(2.5), 7.0 / 2 => 1 | 3 | 3.5`)
-}
-
-// The programs of data format 11 cannot bind these texts, or bind them otherwise.
-func TestNewFormulasAreFoundInDefinitions(t *testing.T) {
-	for text, want := range map[string]bool{
-		"CREATE SEGMENT s AS left(a, 2) = right(a, 1) AND week(d) = datediff(day, d, e) AND extract(doy FROM d) = 1": false,
-
-		"CREATE SEGMENT s AS DID buy[left(sku, n) = 'a']":                                          true,
-		"CREATE OR REPLACE LIVE SEGMENT s AS right(a, 0) = ''":                                     true,
-		"CREATE WATERFALL w AS x: datediff(week, a, b) > 1":                                        true,
-		"CREATE TRIGGER t ON SEGMENT s POST 'https://x.example' WITH (fields = (left(a, n) AS l))": true,
-		"CREATE SOURCE s WEBHOOK INTO contacts (id = id, y = extract(year FROM age(d)))":           true,
-	} {
-		stmt, err := parse.Statement(text)
-		if err != nil {
-			t.Fatal(text, err)
-		}
-		if got := ast.TraitsOf(stmt).Kind == ast.StmtDefine && hasNewFormula(stmt); got != want {
-			t.Errorf("%s: got %v, want %v", text, got, want)
-		}
-	}
-	if formula.IsNew(&ast.Call{Fn: ast.Ident{Name: "left"}}) {
-		t.Error("a call without a formula is left to the binder's error")
-	}
 }
 
 func TestOrderedAggregates(t *testing.T) {

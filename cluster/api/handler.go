@@ -6,11 +6,9 @@ import (
 	"reflect"
 
 	"github.com/musterdb/muster/cluster/api/internal/policy"
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/formula"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -94,44 +92,11 @@ func (x *execution) dispatch(ctx context.Context, stmt ast.Stmt) error {
 	if ast.TraitsOf(stmt).Kind != ast.StmtDefine {
 		return run(x, ctx, stmt)
 	}
-	// A definition is stored as it was written, and every node must be able to bind that text.
-	if hasExpression(stmt, bind.IsBorrowed) {
-		if err := x.node.NeedVersion(catalog.VersionOfBorrowedForms); err != nil {
-			return err
-		}
-	}
-	if hasNewFormula(stmt) {
-		if err := x.node.NeedVersion(catalog.VersionOfFormulas); err != nil {
-			return err
-		}
-	}
-	if parsesYearlessDates(stmt, x.req.Params) {
-		if err := x.node.NeedVersion(catalog.VersionOfYearlessDates); err != nil {
-			return err
-		}
-	}
 	stmt, err := write.WithOptionValues(stmt, x.req.Params)
 	if err != nil {
 		return err
 	}
 	return x.unlessSatisfied(ctx, stmt, run)
-}
-
-func hasNewFormula(stmt ast.Stmt) bool {
-	return hasExpression(stmt, func(x ast.Expr) bool {
-		call, isCall := x.(*ast.Call)
-		return isCall && formula.IsNew(call)
-	})
-}
-
-func hasExpression(stmt ast.Stmt, matches func(ast.Expr) bool) (found bool) {
-	for _, x := range ast.Expressions(stmt) {
-		ast.Walk(x, func(x ast.Expr) bool {
-			found = found || matches(x)
-			return !found
-		})
-	}
-	return found
 }
 
 // queryHandler is the handler of a statement that bind.Query makes a plan of.

@@ -245,7 +245,7 @@ func (in *insertion) create(ctx context.Context) (created []keyedRow, err error)
 	// A table skips the rows that it has, but only counts them.
 	countSuffices := in.areKeysChecked || len(in.rows) == 1 || in.conflict != nil && in.returning == nil
 	taken := map[rowKey]bool{}
-	if t.UniqueKey() != nil && (!countSuffices || !writesConditionally(in.node, t)) {
+	if t.UniqueKey() != nil && !countSuffices {
 		taken, err = in.storedKeys(ctx, t, in.rows)
 		if err != nil {
 			return nil, err
@@ -382,30 +382,20 @@ func (in *insertion) showStoredEvents(ctx context.Context, shown [][]schema.Valu
 // createOrOverwrite runs a DO UPDATE that reads no stored values.
 func (in *insertion) createOrOverwrite(ctx context.Context) ([]keyedRow, error) {
 	t := in.bound.Target
-	// A row is sent both ways, and its table takes the one that applies.
-	bothWays := writesConditionally(in.node, t)
-	var exists map[rowKey]bool
-	err := in.checkDistinctKeys()
-	if err == nil && !bothWays {
-		exists, err = in.storedKeys(ctx, t, in.rows)
-	}
-	if err != nil {
+	if err := in.checkDistinctKeys(); err != nil {
 		return nil, err
 	}
+	// A row is sent both ways, and its table takes the one that applies.
 	var w rowWrites
 	for i, row := range in.rows {
 		updated, err := in.updatedRow(t, row.key, in.bound.Overwrites, in.values[i])
 		if err := cmp.Or(err, in.holdCells(updated)); err != nil {
 			return nil, err
 		}
-		if bothWays || exists[row.key] {
-			w.updated = append(w.updated, updated)
-		}
-		if !exists[row.key] {
-			w.created = append(w.created, row)
-		}
+		w.updated = append(w.updated, updated)
+		w.created = append(w.created, row)
 	}
-	_, err = in.writeRows(ctx, t, w)
+	_, err := in.writeRows(ctx, t, w)
 	return in.rows, err
 }
 

@@ -152,13 +152,6 @@ func (s *Session) OpenLoad(ctx context.Context, base, key string, again bool) (c
 	})
 }
 
-// FindLoad is OpenLoad for a load that may have another key: see [intake.Writer.FindLoad].
-func (s *Session) FindLoad(ctx context.Context, base, key string, former []string) (catalog.Load, error) {
-	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) (catalog.Load, error) {
-		return s.intake.FindLoad(ctx, base, key, former)
-	})
-}
-
 // AdvanceLoad records the progress of a load: see [intake.Writer.AdvanceLoad].
 func (s *Session) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadChange) (catalog.Load, error) {
 	return guarded(ctx, s, ingestRule, base, func(ctx context.Context) (catalog.Load, error) {

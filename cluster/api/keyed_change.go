@@ -230,7 +230,7 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 func (c *keyedChange) dropJoinWithContacts(update *ast.Update, find *ast.Select, opt bind.Options) {
 	sch := c.target.Schema
 	alone, areStored := c.target.WithoutContacts(update, find, c.checked)
-	if alone == nil || !hasPreconditions(c.node) || !fastpath.On(fastpath.Unnest) {
+	if alone == nil || !fastpath.On(fastpath.Unnest) {
 		return
 	}
 	if slices.ContainsFunc(alone.Clauses(), func(x ast.Expr) bool { return readsOtherRows(x, sch) }) {

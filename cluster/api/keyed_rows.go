@@ -10,7 +10,6 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/answer"
@@ -144,7 +143,6 @@ func (x *execution) valueOf(t *write.Target, column write.TargetColumn, e plan.E
 func (x *execution) updatedRow(t *write.Target, key rowKey, sets []write.KeyedSet, values []schema.Value) (row keyedRow, err error) {
 	row.key = key
 	keyColumns := t.Key()
-	conditional := writesConditionally(x.node, t)
 	for i, set := range sets {
 		c := cell{column: &sets[i].Column, op: change.OpSet}
 		if set.Constant != nil {
@@ -162,7 +160,7 @@ func (x *execution) updatedRow(t *write.Target, key rowKey, sets []write.KeyedSe
 			continue
 		case set.Edit != write.OpSet && c.value.Null():
 			continue
-		case set.Edit != write.OpSet && (t.IsContacts() || conditional && (set.Edit == write.OpAdd || !values[set.Old].Null())):
+		case set.Edit != write.OpSet && (t.IsContacts() || set.Edit == write.OpAdd || !values[set.Old].Null()):
 			c.op = operations[set.Edit]
 		case set.Edit != write.OpSet:
 			edited, _ := operations[set.Edit].Edit(schema.Value{Kind: schema.KindSet, Set: values[set.Old].Set}, c.value)
@@ -174,22 +172,16 @@ func (x *execution) updatedRow(t *write.Target, key rowKey, sets []write.KeyedSe
 			continue
 		case c.value.Null():
 			c.op = change.OpNull
-		case set.Adds && conditional && c.value.Kind == schema.KindFloat:
+		case set.Adds && c.value.Kind == schema.KindFloat:
 			c.op = change.OpAdd
 			c.value.F = values[set.Item+1].F
-		case set.Adds && conditional && differenceFits(c.value.I, values[set.Item+1].I):
+		case set.Adds && differenceFits(c.value.I, values[set.Item+1].I):
 			c.op = change.OpAdd
 			c.value.I -= values[set.Item+1].I
 		}
 		row.cells = append(row.cells, c)
 	}
 	return row, nil
-}
-
-// writesConditionally says whether a table decides itself which rows exist, and adds to their values. Until all nodes are upgraded, a
-// statement on objects or a look-up goes by what it has read.
-func writesConditionally(n *node.Node, t *write.Target) bool {
-	return t.IsContacts() || t.HasEvents() || n.Catalog().ClusterVersion() >= catalog.VersionOfConditions
 }
 
 // rowWrites are written as one batch, which is atomic only within a group. Contacts and events are deleted by a condition instead.
@@ -211,20 +203,19 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 	x.status.rowsChanged.Add(int64(rows))
 	// The update comes first, so that it does not reach the rows which this batch creates.
 	batches := []rowBatch{{rows: w.updated, onlyIf: change.MustExist}, {rows: w.created, onlyIf: change.MustBeNew, idCheck: w.idCheck}}
-	if len(w.deleted) > 0 || !writesConditionally(x.node, t) {
-		batches = []rowBatch{{rows: slices.Concat(w.updated, w.created, w.deleted), deletes: len(w.deleted) > 0}}
+	if len(w.deleted) > 0 {
+		batches = []rowBatch{{rows: slices.Concat(w.updated, w.created, w.deleted), deletes: true}}
 	}
-	isChecked := w.isChecked && hasPreconditions(x.node)
 	if t.Lookup != nil {
-		changed, err := x.node.ChangeRows(ctx, t.Schema.Base, t.Lookup.ID, lookupChange(batches, isChecked))
+		changed, err := x.node.ChangeRows(ctx, t.Schema.Base, t.Lookup.ID, lookupChange(batches, w.isChecked))
 		done.Result = change.Result{Created: changed.Created, Updated: changed.Updated, Deleted: changed.Deleted, Missing: changed.Missing, Skipped: changed.Skipped}
 		for _, key := range changed.Stale.Keys() {
 			done.Stale = append(done.Stale, change.RowKey{Contact: key})
 		}
-		if isChecked { // a row that is not accounted for has lost its result
+		if w.isChecked { // a row that is not accounted for has lost its result
 			done.Repeated = uint64(rows-len(done.Stale)) - uint64(rowsChanged(&done.Result))
 		}
-		err = cmp.Or(err, checkOutcome(done, isChecked))
+		err = cmp.Or(err, checkOutcome(done, w.isChecked))
 		x.written.Add(&done.Result)
 		for _, row := range w.created {
 			if warning, widens := write.WidensKey(t.Lookup, row.key[0]); widens && err == nil {
@@ -237,7 +228,7 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 	var parts []change.Part
 	for _, b := range batches {
 		if len(b.rows) > 0 {
-			parts = append(parts, b.part(t, isChecked))
+			parts = append(parts, b.part(t, w.isChecked))
 		}
 	}
 	done, err = x.node.Write(ctx, t.Schema, &change.Change{Parts: parts}, node.Batch{})
@@ -253,7 +244,7 @@ func (x *execution) writeRows(ctx context.Context, t *write.Target, w rowWrites)
 	if err == nil && len(done.Rejected) > 0 {
 		err = rejectedRow(done.Rejected[0])
 	}
-	return done, cmp.Or(err, checkOutcome(done, isChecked))
+	return done, cmp.Or(err, checkOutcome(done, w.isChecked))
 }
 
 func rejectedRow(r change.Rejection) error {

@@ -31,13 +31,9 @@ func forLoad[T any](ctx context.Context, s *Session, base string, silent bool, d
 
 // forBlocks is forLoad for a request with blocks, which may replace events.
 func forBlocks[T any](ctx context.Context, s *Session, base string, silent, replaces bool, do func(context.Context, *schema.Schema) (T, error)) (T, error) {
-	effects := write.Effects{Silent: silent}
-	rule := policy.OfRows(policy.OfReplacing(ingestRule, replaces), effects)
+	rule := policy.OfRows(policy.OfReplacing(ingestRule, replaces), write.Effects{Silent: silent})
 	return guarded(ctx, s, rule, base, func(ctx context.Context) (none T, _ error) {
 		sch, err := s.node.Schema(base)
-		if err == nil {
-			err = s.checkEffects(sch, effects)
-		}
 		if err != nil {
 			return none, err
 		}
@@ -64,13 +60,6 @@ func (s *Session) EndLoad(ctx context.Context, base string, load intake.Running)
 // PeekLoad returns how far a load has come, and records nothing: see [intake.Writer.PeekLoad].
 func (s *Session) PeekLoad(ctx context.Context, base, key string, former []string) (catalog.Load, error) {
 	return guarded(ctx, s, ingestRule, base, func(context.Context) (catalog.Load, error) { return s.intake.PeekLoad(base, key, former) })
-}
-
-// LoadTraces returns what is remembered of the files that were loaded last: see [intake.Writer.LoadTraces].
-//
-// Deprecated: COPY compares rows with the stored events, and only clients of earlier releases write traces.
-func (s *Session) LoadTraces(ctx context.Context, base, prefix string) ([][]byte, error) {
-	return guarded(ctx, s, ingestRule, base, func(context.Context) ([][]byte, error) { return s.intake.LoadTraces(base, prefix) })
 }
 
 // CompareRows compares the rows of a COPY with those that its target has stored: see [intake.Writer.Compare].

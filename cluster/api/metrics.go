@@ -53,17 +53,12 @@ func (m *Metrics) wrote(r change.Result, rejected int) {
 	m.RowsRejected.Add(uint64(rejected))
 }
 
-// Kind is what a statement does, as metrics and logs name it.
+// Kind is what a statement does, as metrics and logs name it. Its values are those of ast.StmtKind.
 type Kind uint8
 
-// The kinds.
+// The kinds that are treated specially.
 const (
-	KindUnread = Kind(ast.StmtNone) // it did not parse
-	KindCount  = Kind(ast.StmtCount)
 	KindSelect = Kind(ast.StmtSelect)
-	KindWrite  = Kind(ast.StmtWrite)
-	KindDefine = Kind(ast.StmtDefine)
-	KindShow   = Kind(ast.StmtShow)
 	KindWatch  = Kind(ast.StmtWatch) // lasts as long as its caller likes, so it has no latency; the last one
 )
 
@@ -71,9 +66,6 @@ const (
 func (k Kind) String() string {
 	return [...]string{"unread", "count", "select", "write", "define", "show", "watch"}[k]
 }
-
-// LatencyBounds are the upper ends of a histogram's buckets but the last, which has none.
-var LatencyBounds = telemetry.Bounds
 
 // Latencies is a histogram.
 type Latencies = telemetry.Histogram

@@ -3,10 +3,8 @@ package api
 import (
 	"testing"
 
-	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 func TestMonitorIsNoRoleOnAnyBase(t *testing.T) {
@@ -17,7 +15,7 @@ func TestMonitorIsNoRoleOnAnyBase(t *testing.T) {
 	if err := s.RequireMonitor(t.Context(), "metrics"); err != nil {
 		t.Error(err)
 	}
-	wantCode(t, s.RequireAdmin(t.Context(), "profile"), diag.Forbidden)
+	wantCode(t, s.require(t.Context(), policy.Server("profile")), diag.Forbidden)
 	for _, base := range []string{"shop", "shoq"} {
 		_, err := s.Schema(base)
 		wantCode(t, err, diag.Forbidden)
@@ -35,8 +33,4 @@ func TestMonitorIsNoRoleOnAnyBase(t *testing.T) {
 		wantCode(t, s.RequireMonitor(t.Context(), "metrics"), diag.Forbidden)
 	}
 
-	put := &auth.Change{Put: &auth.Principal{Grants: map[schema.BaseID]auth.Roles{auth.EveryBase: auth.Monitor}}}
-	if got := (&catalog.Command{Op: catalog.OpChangePrincipal, Principal: put}).NeedsVersion(); got != catalog.VersionOfMonitor {
-		t.Errorf("the role needs version %d", got)
-	}
 }

@@ -34,7 +34,7 @@ func (x *execution) lenientPlan(ctx context.Context, q *plan.Query, sch *schema.
 	if len(columns) == 0 {
 		return q, nil
 	}
-	reader := lenient.Reader{ClusterVersion: x.node.Catalog().ClusterVersion(), Warn: x.warnOf}
+	reader := lenient.Reader{Warn: x.warnOf}
 	return reader.Columns(q, columns, func(probe *plan.Query) error {
 		return x.node.Select(ctx, probe, sch, func(arrow.Record) error { return nil })
 	})

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/parse"
 )
 
 // These conditions hold for the contact a of shopToJoin, in both dialects. Only the borrowed ones are stored in a form that the programs of
@@ -48,7 +46,7 @@ func answersInBothDialects(t *testing.T, s *Session, text, want string) {
 func TestConditionsOfOneMeaningCountAndAreSaved(t *testing.T) {
 	t.Parallel()
 	s := shopToJoin(t)
-	for isBorrowed, conditions := range map[bool][]string{true: borrowedConditions, false: respeltConditions} {
+	for _, conditions := range [][]string{borrowedConditions, respeltConditions} {
 		for _, condition := range conditions {
 			answersInBothDialects(t, s, "COUNT id = 'a' AND "+condition, "1")
 			definition := "CREATE OR REPLACE LIVE SEGMENT s AS id = 'a' AND " + condition
@@ -57,9 +55,6 @@ func TestConditionsOfOneMeaningCountAndAreSaved(t *testing.T) {
 				continue
 			}
 			answersInBothDialects(t, s, "COUNT IN SEGMENT s -- "+condition, "1")
-			if stmt, _ := parse.Statement(definition); hasExpression(stmt, bind.IsBorrowed) != isBorrowed {
-				t.Errorf("%s: want borrowed to be %v", condition, isBorrowed)
-			}
 		}
 	}
 }
@@ -107,27 +102,6 @@ func TestWordsOfPostgreSQLStayNames(t *testing.T) {
 		SELECT all - 1, trim(both), age isnull, pi notnull FROM contacts => 5 | x | 1 | 7
 		WITH recursive AS (SELECT max(age) over FROM contacts) SELECT over FROM recursive => 1
 		SELECT sum(1 + array[n > 1].n), count(array[1 < n]) FROM contacts => 3 | 1`)
-}
-
-func TestBorrowedFormsAreFoundInAllDefinitions(t *testing.T) {
-	for _, text := range []string{
-		"CREATE WATERFALL w AS x: ltrim(a) = ''",
-		"CREATE ATTRIBUTE v AS ltrim(a)",
-		"CREATE TRIGGER t ON SEGMENT s POST 'https://x.example' WITH (fields = (ltrim(a) AS l))",
-		"CREATE TRIGGER t ON EVENT e WHERE ltrim(a) = '' POST 'https://x.example'",
-		"ALTER TRIGGER t SET (fields = (ltrim(a) AS l))",
-		"CREATE SOURCE s WEBHOOK INTO contacts (id = ltrim(id))",
-		"CREATE SOURCE s WEBHOOK INTO contacts WHERE ltrim(id) = ''",
-		"CREATE CHANNEL c ADDRESS email CONSENT (ltrim(a) = '') POST 'https://x.example'",
-		"ALTER CHANNEL c CONSENT (ltrim(a) = '')",
-		"CREATE CAMPAIGN c FOR ltrim(a) = '' WITH (channel = mail)",
-		"CREATE CAMPAIGN c FOR TRUE WITH (channel = mail, fields = (ltrim(a) AS l))",
-	} {
-		stmt, err := parse.Statement(text)
-		if err != nil || ast.TraitsOf(stmt).Kind != ast.StmtDefine || !hasExpression(stmt, bind.IsBorrowed) {
-			t.Errorf("%s would reach older nodes (%v)", text, err)
-		}
-	}
 }
 
 func TestPreparedStatementKeepsItsDialect(t *testing.T) {

@@ -34,9 +34,6 @@ type operation struct {
 
 // beginOperation returns an operation. The caller must call its end. With the id 0 it gets a random one.
 func (s *Session) beginOperation(sch *schema.Schema, id uint64, cause transition.Cause, effects write.Effects) (o *operation, err error) {
-	if err := s.checkEffects(sch, effects); err != nil {
-		return nil, err
-	}
 	o = &operation{session: s, sch: sch, cause: cause, effects: effects, store: s.node}
 	if !effects.DryRun {
 		o.step = s.node.NewStep(live.Operation{ID: id, Cause: cause, Silent: effects.Silent})
@@ -46,14 +43,6 @@ func (s *Session) beginOperation(sch *schema.Schema, id uint64, cause transition
 	o.dryRun, err = s.node.Rehearse(sch.Base, len(s.knownTriggers(sch)) > 0)
 	o.store = o.dryRun
 	return o, err
-}
-
-// checkEffects refuses options that the cluster's version does not support yet.
-func (s *Session) checkEffects(sch *schema.Schema, effects write.Effects) error {
-	if effects.Silent && live.Any(sch) {
-		return s.node.CanSilence()
-	}
-	return nil
 }
 
 // silencedIf applies triggers = false to the changes of choices. These take effect at once, so no operation can hold or count them.
@@ -148,10 +137,7 @@ func (x *execution) beginDefinition(options []ast.Option) (*operation, error) {
 // checksEffects extends a statement's check by a check of its options. check may be nil.
 func checksEffects[S ast.Stmt](options func(S) []ast.Option, check checkFunc[S]) checkFunc[S] {
 	return func(x *execution, stmt S, sch *schema.Schema, opt bind.Options) error {
-		effects, err := write.EffectsOf(options(stmt))
-		if err == nil {
-			err = x.checkEffects(sch, effects)
-		}
+		_, err := write.EffectsOf(options(stmt))
 		if err != nil || check == nil {
 			return err
 		}

@@ -2,8 +2,6 @@ package api
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -184,25 +182,6 @@ func TestWhoMaySilenceAndSeeTriggers(t *testing.T) {
 	if res, err := upload(write.Effects{}); err != nil || res.Triggers != nil {
 		t.Errorf("ingest alone is told: %+v, %v", res, err)
 	}
-}
-
-// TestOperationsBeforeTheUpgradeIsFinal: the release before must be able to read all that is written.
-func TestOperationsBeforeTheUpgradeIsFinal(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "muster.json"), []byte(`{"product": "muster", "format": 6}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s := newRecordedShop(t, node.Config{Dir: dir, ManualFinalize: true}, "CREATE LIST l (1)", "CREATE LIVE SEGMENT s AS n IN LIST l")
-	r := s.record("s")
-	s.run("ALTER LIST l REMOVE 1", "UPSERT CONTACT 'a' SET n = 1", "MERGE CONTACT 'a' INTO 'b'")
-	s.upload(intake.Request{Target: "buy", Event: true}, history(9000))
-	s.shows(
-		"CREATE OR REPLACE LIST l (1) WITH (triggers = false)", "needs version 3",
-		"CREATE OR REPLACE LIST l (1) WITH (dry_run)", "would be replaced",
-		"CREATE OR REPLACE LIST l (1)", "list l replaced",
-	)
-	r.has("all that", "+b/")
 }
 
 // TestOperationOutlastsAFreeze tells by the operations of a second base that enough time has passed.

@@ -11,7 +11,7 @@ import (
 
 // addMailProperties prepares the event types that a trigger records. The trigger works without that, so a failure is only a warning.
 func addMailProperties(ctx context.Context, x *execution, sch *schema.Schema, d *catalog.TriggerDefinition) *schema.Schema {
-	if d.Rules().Record == "" || x.node.Catalog().ClusterVersion() < catalog.VersionOfMailProperties {
+	if d.Rules().Record == "" {
 		return sch
 	}
 	next, err := x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {

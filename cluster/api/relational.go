@@ -48,7 +48,7 @@ func (s *Session) planQuery(ctx context.Context, stmt, flat ast.Stmt, sch *schem
 	default:
 		masked, err = restrictTree(p, planned.Tree, sch, opt)
 	}
-	if err == nil && s.node.Catalog().ClusterVersion() >= catalog.VersionOfSubtrees {
+	if err == nil {
 		planned.AllowShipping(opt)
 	}
 	return planned, masked, err
@@ -151,8 +151,6 @@ func (x *execution) runOperators(ctx context.Context, tree *relational.Plan, sch
 	err = x.node.WithMemory(ctx, sch, func(ctx context.Context, account reserve.Account) error {
 		reservation, _ = account.(*admission.Reservation)
 		cfg := operator.Config{Source: source, Budget: budget, Account: account, Rows: rows, Joined: x.checkExport}
-		cfg.RoundsQuotients = x.node.Catalog().ClusterVersion() < catalog.VersionOfFractions
-		cfg.LacksSortKeys = source.tables.LacksSortKeys()
 		cfg.LacksSortTails = source.tables.HasOlderDefaults()
 		return operator.Run(ctx, tree, cfg, emit)
 	})

@@ -7,7 +7,6 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/ast"
@@ -21,15 +20,8 @@ import (
 
 // This file makes the preconditions of row_retry.go. The checked cells are the last items of the query that finds the rows.
 
-func hasPreconditions(n *node.Node) bool {
-	return n.Catalog().ClusterVersion() >= catalog.VersionOfPreconditions
-}
-
 // checkedColumns returns those of write.Target.Checked that the caller can have decided on.
 func checkedColumns(x *execution, t *write.Target, clauses *ast.Update, edits write.ShardEdits, opt bind.Options) []write.CheckedColumn {
-	if !hasPreconditions(x.node) {
-		return nil
-	}
 	return slices.DeleteFunc(t.Checked(clauses, edits, opt), func(c write.CheckedColumn) bool {
 		return t.IsContacts() && x.policy(t.Schema).Mask.Attribute(schema.AttrID(c.ID))
 	})
@@ -95,7 +87,7 @@ func checkScan(x *execution, sch *schema.Schema, q *plan.Query, clauses *ast.Upd
 		return nil, err
 	}
 	g := &scanCheck{columns: checkedColumns(x, t, clauses, edits, opt), found: x.change.found}
-	if len(g.columns) == 0 && g.found == nil || !hasPreconditions(x.node) {
+	if len(g.columns) == 0 && g.found == nil {
 		return nil, nil
 	}
 	for _, c := range g.columns {

@@ -92,11 +92,8 @@ func (b *backOff) wait(ctx context.Context, staleRows int) error {
 	return ctx.Err()
 }
 
-// tableLocks has some updates that read what they set run one at a time on a node, for each table. They are those for which preconditions
-// are not enough:
-//
-//   - One that reads other rows of its table, as to claim the first free ones. Side by side, all would choose the same.
-//   - All of them, until every node of an upgraded cluster knows preconditions.
+// tableLocks has some updates run one at a time on a node, for each table: those that read what they set, and also other rows of their
+// table, as to claim the first free ones. Preconditions are not enough for these, because side by side all would choose the same rows.
 type tableLocks struct{ byTable sync.Map }
 
 type lockedTable struct {
@@ -106,7 +103,7 @@ type lockedTable struct {
 
 // lockIfNeeded must come before an update is bound, since a plan holds the rows of look-ups. It leaves errors to that binding.
 func lockIfNeeded(ctx context.Context, x *execution, sch *schema.Schema, update *ast.Update) (unlock func(), _ error) {
-	if update == nil || hasPreconditions(x.node) && !write.ReadsItself(update) {
+	if update == nil || !write.ReadsItself(update) {
 		return func() {}, nil
 	}
 	if t, _ := write.TargetOf(update, sch, x.bindOptions(sch)); t == nil || !t.ReadsWhatItSets(update) {

@@ -91,7 +91,7 @@ func (x *execution) putSegment(ctx context.Context, name string, options []ast.O
 		if err != nil {
 			return nil, err
 		}
-		seg.Author = x.author()
+		seg.Author = x.name()
 		x.warnOfOlderTimes(seg, now)
 		next := withSegment(now, seg)
 		note = x.personalDefinitionNote(now, next)
@@ -198,7 +198,7 @@ func (b *segmentBuilder) begin(ctx context.Context, stmt *ast.CreateSegment, par
 		if err != nil {
 			return nil, err
 		}
-		seg.Author = b.author()
+		seg.Author = b.name()
 		// The build is registered before the schema shows it, or another statement would drop it as a leftover. This function runs again
 		// after a conflict, so the former attempt's key is removed first.
 		b.builds.End(key)

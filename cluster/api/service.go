@@ -122,11 +122,6 @@ func (s *Service) Metrics() *Metrics { return s.metrics }
 // CacheStats returns the hits, misses and bytes of the node's result cache.
 func (s *Service) CacheStats() cache.Stats { return s.node.CacheStats() }
 
-// Leaves is CacheStats.
-//
-// Deprecated: use CacheStats.
-func (s *Service) Leaves() cache.Stats { return s.CacheStats() }
-
 // ReservedMemory returns the bytes that statements have reserved on this node.
 func (s *Service) ReservedMemory() int64 { return s.node.ReservedMemory() }
 

@@ -55,12 +55,7 @@ func (s *Session) Backup(ctx context.Context, dir string) error {
 	return err
 }
 
-// BackupToStore writes a backup into a store: a folder of the server's machine, or s3://BUCKET/PREFIX.
-func (s *Session) BackupToStore(ctx context.Context, location string, full bool) (backup.Summary, error) {
-	return s.BackupWith(ctx, node.StoreBackup{Location: location, Full: full})
-}
-
-// BackupWith is BackupToStore with all options.
+// BackupWith writes a backup into a store: a folder of the server's machine, or s3://BUCKET/PREFIX.
 func (s *Session) BackupWith(ctx context.Context, job node.StoreBackup) (backup.Summary, error) {
 	return guarded(ctx, s, policy.Server("backup").AuditedFirst(), "", func(ctx context.Context) (backup.Summary, error) { return s.node.BackupWith(ctx, job) })
 }

@@ -52,20 +52,12 @@ func (x *execution) boundSource(stmt *ast.CreateSource, sch *schema.Schema, opt 
 	}
 	ch := &catalog.SourceChange{Name: stmt.Name.Name, Replace: stmt.Replace, Definition: d, Paused: d.Options[source.OptionPaused] == "true"}
 	delete(d.Options, source.OptionPaused)
-	if ch.Paused {
-		if err := x.node.NeedVersion(catalog.VersionOfPausedSources); err != nil {
-			return nil, nil, err
-		}
-	}
 	if stmt.Into != nil && x.tracksPersonalValues() {
 		if err := write.CheckPersonalMapping(stmt.Copy(), sch); err != nil {
 			return nil, nil, err
 		}
 	}
-	// This sets an option that older nodes do not know, so it waits for the cluster's version.
-	if x.node.NeedVersion(catalog.VersionOfSourceOptions) == nil {
-		source.FollowTable(d, old, sch)
-	}
+	source.FollowTable(d, old, sch)
 	if old != nil {
 		ch.ID = old.ID
 		err = old.Replaceable(ch)
@@ -101,11 +93,6 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	// The catalog checks the version too, but by then Prepare would have created the event type.
 	if err := x.node.NeedVersion(ch.Definition.NeedsVersion()); err != nil {
 		return err
-	}
-	if isYearless(ch.Definition.Options["dates"]) {
-		if err := x.node.NeedVersion(catalog.VersionOfYearlessDates); err != nil {
-			return err
-		}
 	}
 	warning, err := x.sources.Prepare(ctx, stmt, ch.Definition, sch)
 	if err != nil {

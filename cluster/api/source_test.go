@@ -1,32 +1,10 @@
 package api
 
 import (
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/musterdb/muster/cluster/node"
 )
-
-// TestSourcesBeforeTheUpgradeIsFinal: the release before must be able to read all that is written.
-func TestSourcesBeforeTheUpgradeIsFinal(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	marker := filepath.Join(dir, "muster.json")
-	if err := os.WriteFile(marker, []byte(`{"product": "muster", "format": 7}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s := newRecordedShop(t, node.Config{Dir: dir, ManualFinalize: true}, "UPSERT CONTACT 'a' SET n = 1", "SHOW SOURCES", "DELETE CONTACT 'a'")
-	s.shows(
-		"CREATE SOURCE web TRACKING", "needs version 4",
-		"CREATE SOURCE hook WEBHOOK INTO mail", "needs version 4",
-		"COUNT DID mail", "there is no event mail",
-	)
-	if text, _ := os.ReadFile(marker); !strings.Contains(string(text), `"format":7`) {
-		t.Errorf("the folder has %s", text)
-	}
-}
 
 func TestDefinitionsOfSources(t *testing.T) {
 	t.Parallel()

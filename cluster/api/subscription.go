@@ -42,9 +42,6 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 		return x.confirm(err, "%s of refusals imported", phrase.Counted(uint64(len(texts)), "row"))
 	}
 	s, err := write.Subscription(stmt, sch, x.bindOptions(sch))
-	if err == nil {
-		err = x.checkEffects(sch, s.Effects)
-	}
 	if err != nil {
 		return err
 	}

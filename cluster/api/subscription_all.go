@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/ast"
@@ -16,9 +15,6 @@ import (
 
 // unsubscribeFromAll runs an UNSUBSCRIBE that names no channel. Its refusals are for all channels, including later ones.
 func (x *execution) unsubscribeFromAll(ctx context.Context, stmt *ast.Subscription, s *write.BoundSubscription, sch *schema.Schema) error {
-	if err := x.node.NeedVersion(catalog.VersionOfChoices); err != nil {
-		return err
-	}
 	unsubscribe := x.unsubscribeAddresses
 	if stmt.Contact != nil || stmt.Where != nil {
 		unsubscribe = x.unsubscribeContacts

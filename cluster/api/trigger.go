@@ -139,8 +139,7 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 	if old == nil {
 		return x.putTrigger(ctx, stmt, sch, ch, nil, "created")
 	}
-	// In a cluster without ALTER TRIGGER, this is the only way to remove a guard.
-	if err := refuseLostGuards("trigger", stmt.Name, old.Written().Guards, ch.Definition.Guards); err != nil && x.node.NeedVersion(catalog.VersionOfAlterTrigger) == nil {
+	if err := refuseLostGuards("trigger", stmt.Name, old.Written().Guards, ch.Definition.Guards); err != nil {
 		return err
 	}
 	return x.putTrigger(ctx, stmt, sch, ch, old, "replaced")
@@ -284,11 +283,7 @@ func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger
 	if err != nil {
 		return err
 	}
-	// The catalog checks the version too, but by then FROM NOW would have dropped what is parked.
 	if ch.SkipBefore != 0 {
-		if err := x.node.NeedVersion(catalog.VersionOfSkips); err != nil {
-			return err
-		}
 		ch.SkipEnds, err = x.skipEnds(ctx, sch, t)
 		if err != nil {
 			return err
@@ -308,11 +303,8 @@ func (x *execution) controlTrigger(ctx context.Context, stmt *ast.ControlTrigger
 	return x.confirm(change(catalog.OpResumeTrigger), "trigger %s resumed%s", t.Name, skips)
 }
 
-// skipEnds returns where the feeds of a trigger end now, or nothing if the cluster cannot store that yet.
+// skipEnds returns where the feeds of a trigger end now.
 func (x *execution) skipEnds(ctx context.Context, sch *schema.Schema, t *catalog.Trigger) (ends []guardrules.SkipEnd, _ error) {
-	if x.node.Catalog().ClusterVersion() < catalog.VersionOfAlterTrigger {
-		return nil, nil
-	}
 	text, err := x.firstPosition(ctx, sch, t.Segment, node.SubscribeOptions{})
 	if err != nil {
 		return nil, err

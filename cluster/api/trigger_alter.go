@@ -34,9 +34,6 @@ type alteration struct {
 }
 
 func (x *execution) alterTrigger(ctx context.Context, stmt *ast.AlterTrigger) error {
-	if err := x.node.NeedVersion(catalog.VersionOfAlterTrigger); err != nil {
-		return err
-	}
 	for attempt := 1; ; attempt++ {
 		sch, err := x.schema()
 		if err != nil {

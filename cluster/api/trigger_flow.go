@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"fmt"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -38,7 +37,7 @@ func (x *execution) bindStatementOptions(stmt *ast.CreateTrigger, ch *catalog.Tr
 		return nil
 	}
 	expected, err := write.ExpectedTriggerVersion(stmt, x.bindOptions(sch))
-	if err := cmp.Or(err, x.node.NeedVersion(catalog.VersionOfChannels)); err != nil {
+	if err != nil {
 		return err
 	}
 	if old == nil || old.Version() != expected {

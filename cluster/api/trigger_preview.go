@@ -26,9 +26,6 @@ type guardChange struct {
 // previewGuardChange asks the ledgers. At an error the result knows only the definitions.
 func (x *execution) previewGuardChange(ctx context.Context, sch *schema.Schema, old *catalog.Trigger, next *catalog.TriggerDefinition) (*guardChange, error) {
 	c := &guardChange{old: old, next: next, clock: x.node.Clock(sch)}
-	if err := x.node.NeedVersion(catalog.VersionOfAlterTrigger); err != nil {
-		return c, err
-	}
 	var id uint64
 	if old != nil {
 		id = old.ID

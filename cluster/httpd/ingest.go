@@ -194,12 +194,9 @@ func bodyFormat(r *http.Request) (tabular.Format, error) {
 type openLoadRequest struct {
 	Key   string `json:"key"`
 	Again bool   `json:"again"`
-	// File is the key of a load of events, whatever its columns and options. Key and Former are then those that earlier releases
-	// may have given it; their servers know Key alone.
-	File   string   `json:"file,omitempty"`
-	Former []string `json:"former,omitempty"`
 	// Peek records nothing. It looks under Key, and then under Former.
-	Peek bool `json:"peek,omitempty"`
+	Peek   bool     `json:"peek,omitempty"`
+	Former []string `json:"former,omitempty"`
 }
 
 // openLoad begins or goes on with a load of a file.
@@ -210,11 +207,6 @@ func (s *server) openLoad(w http.ResponseWriter, r *http.Request) {
 	}
 	if in.Peek {
 		load, err := s.session(r).PeekLoad(r.Context(), r.PathValue("base"), in.Key, in.Former)
-		answerJSON(w, load, err)
-		return
-	}
-	if in.File != "" {
-		load, err := s.session(r).FindLoad(r.Context(), r.PathValue("base"), in.File, append([]string{in.Key}, in.Former...))
 		answerJSON(w, load, err)
 		return
 	}

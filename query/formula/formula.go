@@ -11,7 +11,6 @@ package formula
 
 import (
 	"strconv"
-	"strings"
 
 	"github.com/musterdb/muster/query/ast"
 )
@@ -94,26 +93,6 @@ func Walk(x *ast.Call, visit func(ast.Expr)) {
 		}
 		return !isArgument[x]
 	})
-}
-
-// IsNew says whether the programs of data format 11 refuse a call that has a formula, or give it another value.
-func IsNew(x *ast.Call) bool {
-	const mostJoined = 9
-	if Of(x) == nil {
-		return false
-	}
-	switch last := len(x.Args) - 1; x.Fn.Name {
-	case "left", "right":
-		count := literalOf(x.Args[last], ast.LitInt)
-		return count == nil || x.Fn.Name == "right" && strings.Trim(count.Text, "0") == ""
-	case "datediff":
-		return last == 2 && (Unit(x.Args[0]) == "week" || Unit(x.Args[0]) == "quarter")
-	case "extract", "date_part":
-		return ageOf(x.Args[last]) != nil
-	case "concat_ws", Row:
-		return len(x.Args) > mostJoined
-	}
-	return x.Fn.Name == "var_pop"
 }
 
 func (f builder) ofCall(x *ast.Call) ast.Expr {

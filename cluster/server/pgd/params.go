@@ -335,7 +335,7 @@ func columnParam(elements []schema.Value, kind schema.Kind) schema.Value {
 }
 
 // forPlace makes a number with decimals a FLOAT beside a FLOAT, and exact elsewhere. So arithmetic with a DECIMAL stays exact, and
-// 0.1 finds the FLOAT that prints as 0.1 even before catalog.VersionOfRounding.
+// 0.1 finds the FLOAT that prints as 0.1.
 func forPlace(v schema.Value, atFloat bool) schema.Value {
 	switch {
 	case v.Kind == schema.KindFloat && !atFloat:

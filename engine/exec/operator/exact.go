@@ -23,11 +23,7 @@ func (e *execution) withExactItems(q *plan.Query, types []plan.Type) *plan.Query
 	out := *q
 	out.Items = slices.Clone(q.Items)
 	out.KeepDigitsOfTerms()
-	if e.LacksSortKeys {
-		out.RefineOrder()
-	} else {
-		out.OrderBySortKeys(!e.LacksSortTails)
-	}
+	out.OrderBySortKeys(!e.LacksSortTails)
 	for i, key := range out.Order {
 		if item := out.Items[key.Item]; key.Item < q.Visible && item.X.Type().IsFraction() { // its bytes have no order
 			out.Order[i].Item = len(out.Items)
@@ -38,7 +34,7 @@ func (e *execution) withExactItems(q *plan.Query, types []plan.Type) *plan.Query
 		item := &out.Items[i]
 		total, isTotal := item.X.(*plan.TotalRef)
 		switch {
-		case types[i].IsFraction() && !e.RoundsQuotients:
+		case types[i].IsFraction():
 			item.X = plan.NamedFraction.Call(plan.Of(schema.KindText), item.X)
 		case isTotal && total.T == intType && q.Totals[total.Index].Fn == plan.TotalSum:
 			item.X = &plan.TotalRef{Index: total.Index, T: sentType(total.T)}

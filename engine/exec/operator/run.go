@@ -35,11 +35,7 @@ type Config struct {
 	// Budget is the bytes that all operators may hold together. They also reserve them from Account, unless that is nil.
 	Budget  int64
 	Account reserve.Account
-	// RoundsQuotients says that some node does not know plan.NamedFraction yet.
-	RoundsQuotients bool
-	// LacksSortKeys says that some node does not know plan.NamedSortKeyHigh yet.
-	LacksSortKeys bool
-	// LacksSortTails says the same of plan.NamedSortTail.
+	// LacksSortTails says that some node does not know plan.NamedSortTail yet.
 	LacksSortTails bool
 	// Rows, if it is not nil, gets how many rows each operator has produced.
 	Rows map[relational.Operator]*int64

@@ -53,7 +53,7 @@ func (p *profiler) profileLeniently(ctx context.Context, col *profiled, rows int
 		return p.profile(ctx, col, rows)
 	}
 	blank := *col
-	reader := lenient.Reader{ClusterVersion: p.Node.Catalog().ClusterVersion(), Warn: p.Warn}
+	reader := lenient.Reader{Warn: p.Warn}
 	return reader.Value(col.name, col.x, func(x plan.Expr) error {
 		*col = blank
 		col.x = x

@@ -12,7 +12,6 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/apache/arrow/go/v17/arrow/decimal128"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/engine/scalar"
@@ -347,8 +346,7 @@ func (p *profiler) average(ctx context.Context, col *profiled) error {
 		t = plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: uint8(min(int(col.typ.Scale)+6, schema.MaxScale))}, Quotient: true}
 	}
 	q := p.base(col)
-	mayRound := col.x.Type().IsFraction() && p.Node.Catalog().ClusterVersion() >= catalog.VersionOfQuotients
-	q.Totals = []plan.Total{{Fn: plan.TotalAvg, X: col.x, T: t, MayRound: mayRound}}
+	q.Totals = []plan.Total{{Fn: plan.TotalAvg, X: col.x, T: t, MayRound: col.x.Type().IsFraction()}}
 	q.Items = []plan.Item{{X: &plan.TotalRef{T: t}}}
 	q.Visible = 1
 	return p.query(ctx, q, func(rec arrow.Record) error {

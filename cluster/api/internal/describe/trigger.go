@@ -70,7 +70,7 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 			errorAt = arrow.Timestamp(h.ErrorAt.UnixMilli())
 		}
 		var fired any
-		if guardsErr == nil && x.Node.Catalog().ClusterVersion() >= catalog.VersionOfIdentity {
+		if guardsErr == nil {
 			fired = int64(guards[t.ID].Fired + firedOutsideLedgers(t, st.Delivered))
 		}
 		rows = append(rows, slices.Concat([]any{

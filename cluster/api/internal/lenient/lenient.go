@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
@@ -58,8 +57,7 @@ func Failure(err error) (why string, ok bool) {
 
 // Reader finds the forms in which named values can be read.
 type Reader struct {
-	ClusterVersion uint64
-	Warn           func(string)
+	Warn func(string)
 }
 
 // Value calls read with the expression of a named value. If that fails for some contacts, it calls it with one that is null for those,
@@ -70,14 +68,12 @@ func (r Reader) Value(name string, x plan.Expr, read func(plan.Expr) error) erro
 	if !failed {
 		return err
 	}
-	if r.ClusterVersion >= catalog.VersionOfIdentity {
-		err = read(plan.NamedTry.Call(x.Type(), x))
-		if err == nil {
-			r.Warn(phrase.Name(name) + " is null where it cannot be computed: " + why)
-		}
-		if _, failed = Failure(err); !failed {
-			return err
-		}
+	err = read(plan.NamedTry.Call(x.Type(), x))
+	if err == nil {
+		r.Warn(phrase.Name(name) + " is null where it cannot be computed: " + why)
+	}
+	if _, failed = Failure(err); !failed {
+		return err
 	}
 	err = read(&plan.Const{T: x.Type()})
 	if err == nil {
