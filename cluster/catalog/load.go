@@ -3,7 +3,6 @@ package catalog
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/diag"
@@ -31,7 +30,7 @@ type Load struct {
 	Resharded bool `json:"resharded,omitempty"`
 	// Trace is what a later run of the load needs to know of this one. The catalog does not read it.
 	Trace []byte `json:"trace,omitempty"`
-	// Traceable is set in the answer to a client, if the cluster keeps traces. It is never stored.
+	// Traceable is set in the answer to a client, because that of 0.3.0 looks for it. It is never stored.
 	Traceable bool `json:"traceable,omitempty"`
 }
 
@@ -83,21 +82,6 @@ func (c *Catalog) Load(key string) (Load, bool) {
 		return Load{}, false
 	}
 	return *l, true
-}
-
-// TracedLoads returns the loads that have a trace and whose keys have a prefix, the newest first.
-//
-// Deprecated: COPY compares rows with the stored events, and only clients of earlier releases write traces.
-func (c *Catalog) TracedLoads(prefix string) (loads []Load) {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	for key, l := range c.st.Loads {
-		if len(l.Trace) > 0 && strings.HasPrefix(key, prefix) {
-			loads = append(loads, *l)
-		}
-	}
-	slices.SortFunc(loads, func(a, b Load) int { return cmp.Compare(b.Producer, a.Producer) })
-	return loads
 }
 
 // NewestLoadIsCutOff looks at the load that began last among those whose keys have a prefix. Those that sent nothing do not count.

@@ -270,20 +270,13 @@ type Load struct {
 	Done     bool     `json:"done"`
 	Content  uint64   `json:"content"` // of a load that is done: what its file held; 0 is not known
 
-	Trace     []byte `json:"trace"`     // of the last Advance that had one
-	Traceable bool   `json:"traceable"` // the cluster keeps traces
+	Trace []byte `json:"trace"` // of the last Advance that had one
 }
 
 // OpenLoad begins a load, or returns how far it has come.
 func (c *Client) OpenLoad(ctx context.Context, base, key string, again bool) (*Load, error) {
 	var l Load
 	return &l, c.decode(ctx, loadStep(base, "/loads", map[string]any{"key": key, "again": again}), &l)
-}
-
-// FindLoad is OpenLoad for a load that an earlier release may have recorded under other keys, of which there is at least one.
-func (c *Client) FindLoad(ctx context.Context, base, key string, former []string) (*Load, error) {
-	var l Load
-	return &l, c.decode(ctx, loadStep(base, "/loads", map[string]any{"file": key, "key": former[0], "former": former[1:]}), &l)
 }
 
 // NextRun begins a load anew from its first block, with the trace of seen if it has none, unless it has changed since it was seen.
@@ -304,7 +297,7 @@ type Advance struct {
 	Rejected uint64   `json:"rejected"`
 	Done     bool     `json:"done"`
 	Content  uint64   `json:"content,omitempty"` // with Done: of the whole file
-	Trace    []byte   `json:"trace,omitempty"`   // what is to be kept with the load, if it is Traceable
+	Trace    []byte   `json:"trace,omitempty"`   // what is to be kept with the load
 	Holds    bool     `json:"-"`                 // with Done: its transitions wait for EndLoad
 }
 

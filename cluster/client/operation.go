@@ -31,7 +31,7 @@ func (c *Client) EndLoad(ctx context.Context, base string, load Running) (*proto
 	return out.Triggers, err
 }
 
-// PeekLoad is FindLoad that records nothing. The server must be one that has answered TryLoad.
+// PeekLoad returns how far a load has come, and records nothing. It looks under key, and then under former.
 func (c *Client) PeekLoad(ctx context.Context, base, key string, former []string) (*Load, error) {
 	var l Load
 	return &l, c.decode(ctx, loadStep(base, "/loads", map[string]any{"peek": true, "key": key, "former": former}), &l)

@@ -37,7 +37,7 @@ type WatchLine struct {
 	JSON       []byte                     `json:"-"`       // as the server sent it, with its line end
 
 	// Cause is write, time, load, merge, delete, definition or refresh, and Due when the transition came true. A listed member has
-	// neither, nor has what an older server recorded.
+	// neither, nor has what a release before data format 7 recorded.
 	Cause  string    `json:"cause"`
 	Due    time.Time `json:"due"`
 	Silent bool      `json:"silent"` // no trigger sends it

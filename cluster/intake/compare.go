@@ -30,7 +30,7 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 	c := &comparison{node: w.node, sch: sch, question: q, allow: blockBudget(memory)}
 	defer c.close()
 	switch q.Kind {
-	case diff.AskHorizon, diff.AskFilter, diff.AskPasts, diff.AskTargets, diff.AskMerging, diff.AskContacts, diff.AskExtend, diff.AskConsent, diff.AskOptOuts:
+	case diff.AskHorizon, diff.AskPasts, diff.AskTargets, diff.AskMerging, diff.AskContacts, diff.AskExtend, diff.AskConsent, diff.AskOptOuts:
 		return c.identities(ctx)
 	case diff.AskPaddedKeys:
 		isNew := func(name string) bool {
@@ -57,7 +57,7 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 }
 
 func badQuestion(format string, args ...any) error {
-	return diag.New(diag.Invalid, diag.Span{}, diff.BadQuestion+format, args...)
+	return diag.New(diag.Invalid, diag.Span{}, "the comparison cannot be made: "+format, args...)
 }
 
 // comparison scatters one request to the shards and gathers their answers.
@@ -200,7 +200,6 @@ func (c *comparison) askShards(ctx context.Context, question func(shard int) *ma
 	asking.SetLimit(2 * runtime.GOMAXPROCS(0))
 	for shard := range answers {
 		asking.Go(func() (err error) {
-			answers[shard].Detailed = true
 			if q := question(shard); q != nil {
 				answers[shard], err = c.node.Compare(ctx, c.sch, shard, q)
 			}
@@ -243,10 +242,6 @@ func (c *comparison) askWithRows(ctx context.Context) (_ []match.Answer, rowsOf 
 	return answers, rowsOf, err
 }
 
-func allDetailed(answers []match.Answer) bool {
-	return !slices.ContainsFunc(answers, func(a match.Answer) bool { return !a.Detailed })
-}
-
 func (c *comparison) newestLoadIsCutOff() bool {
 	return c.node.Catalog().NewestLoadIsCutOff(loadKey(c.sch, diff.KeyPrefix(c.question.Target)))
 }
@@ -258,8 +253,8 @@ func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 	q.Claimants = c.question.Claimants
 	answers, err := c.askShards(ctx, func(int) *match.Question { return q })
 	all := &diff.Answer{CutOff: c.newestLoadIsCutOff()}
-	all.Detailed = allDetailed(answers)
-	all.TakesChecks = c.node.NeedVersion(catalog.VersionOfEventChecks) == nil
+	all.Detailed = true
+	all.TakesChecks = true
 	for i := range answers {
 		all.Found = all.Found || answers[i].Found
 		all.StoredIDs = append(all.StoredIDs, answers[i].StoredIDs...)
@@ -308,7 +303,7 @@ func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {
 		return nil, err
 	}
 	all := &diff.Answer{}
-	all.Detailed = allDetailed(answers)
+	all.Detailed = true
 	all.Candidates = match.NoCandidates(c.rows)
 	all.Candidates.Ends = make([]int32, 0, c.rows)
 	all.Candidates.ByID = make([]bool, 0, c.rows)
@@ -344,9 +339,6 @@ func (c *comparison) effects(ctx context.Context) (*diff.Answer, error) {
 	}
 
 	answers, rowsOf, err := c.askWithRows(ctx)
-	if errors.Is(err, node.ErrCannotCompare) { // such rows can be written without a comparison
-		return &diff.Answer{Withheld: true}, nil
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -20,9 +20,7 @@ func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error)
 	registry := identity.Of(c.node, c.sch)
 	q := c.question
 	switch {
-	case !registry.Complete():
-		return &diff.Answer{Withheld: true}, nil
-	case q.Kind == diff.AskHorizon, q.Kind == diff.AskFilter:
+	case q.Kind == diff.AskHorizon:
 		return c.horizon(ctx, registry)
 	case len(q.LastEvents) > tabular.BatchRows:
 		return nil, badQuestion("it has more than %d ids", tabular.BatchRows)
@@ -71,11 +69,7 @@ func (c *comparison) horizon(ctx context.Context, registry identity.Registry) (*
 		return nil, err
 	}
 	hasPasts, err := registry.HasPasts(ctx)
-	answer := &diff.Answer{Horizon: horizon, Clock: c.node.Clock(c.sch), NoPasts: !hasPasts}
-	if hasPasts && c.question.Kind == diff.AskFilter {
-		answer.Filter = diff.FullFilter()
-	}
-	return answer, err
+	return &diff.Answer{Horizon: horizon, Clock: c.node.Clock(c.sch), NoPasts: !hasPasts}, err
 }
 
 // followMerges asks again for the rows without a candidate whose contacts were merged during the COPY. They would seem new otherwise.

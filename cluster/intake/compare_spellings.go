@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/marketing/identity"
@@ -21,8 +20,6 @@ func (c *comparison) spellings(ctx context.Context) (*diff.Answer, error) {
 	q := c.question
 	width := len(c.spec.Columns)
 	switch {
-	case c.node.NeedVersion(catalog.VersionOfSpellings) != nil:
-		return &diff.Answer{Withheld: true}, nil
 	case !q.ByKey && width != 1:
 		return nil, badQuestion("an id is one column, not %d", width)
 	case q.Survey == match.SeekDecimals, q.Survey == match.SeekDigits:
@@ -78,7 +75,7 @@ func (c *comparison) contacts(ctx context.Context, registry identity.Registry, i
 	}
 	answer.Contacts, err = registry.WrittenSpellings(ctx, ids)
 	// Asking all shards pays only for a file in which most ids have decimals.
-	if err != nil || len(ids) < tabular.BatchRows/2 || c.node.NeedVersion(catalog.VersionOfSpellings) != nil {
+	if err != nil || len(ids) < tabular.BatchRows/2 {
 		return answer, err
 	}
 	shards, err := c.askShards(ctx, func(int) *match.Question { return &match.Question{Kind: match.AskExtent} })

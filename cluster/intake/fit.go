@@ -23,15 +23,6 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 	wanted := append([]write.Field(nil), fields...)
 	version := w.node.Catalog().ClusterVersion()
 	for i := range wanted {
-		if version < catalog.VersionOfCurrencies {
-			wanted[i].Form.Currencies = ""
-		}
-		if version < catalog.VersionOfBatchLabels {
-			wanted[i].Form.BatchLabel = false
-		}
-		if version < catalog.VersionOfFolderColumns {
-			wanted[i].Form.FromFolder = false
-		}
 		if version < catalog.VersionOfSafeDefaults {
 			wanted[i].Form = wanted[i].Form.WithoutAnswers()
 		}
@@ -47,9 +38,6 @@ func (w *Writer) Fit(ctx context.Context, base, target string, fields []write.Fi
 			next, err := write.Fit(now, target, wanted)
 			if err != nil {
 				return nil, err
-			}
-			if w.node.Catalog().ClusterVersion() < catalog.VersionOfForms {
-				return withoutForms(write.Widen(next, target, wanted, w.options(now))), nil
 			}
 			return write.Widen(write.Remember(next, target, wanted), target, wanted, w.options(now)), nil
 		})
@@ -75,16 +63,6 @@ func (w *Writer) isDeclaredLookup(base, target string) bool {
 
 func (w *Writer) options(sch *schema.Schema) bind.Options {
 	return bind.Options{Clock: w.node.Clock(sch), Tables: w.node.Tables(sch)}
-}
-
-// withoutForms keeps pending conversions from remembering formats, as clusters before catalog.VersionOfForms require.
-func withoutForms(sch *schema.Schema) *schema.Schema {
-	for i := range sch.Conversions {
-		if c := &sch.Conversions[i]; c.Pending {
-			c.Spells = false
-		}
-	}
-	return sch
 }
 
 // withoutConversion lets a field keep its type after its conversion has failed.

@@ -33,7 +33,7 @@ func (w *Writer) OpenLoad(ctx context.Context, base, key string, again bool) (ca
 	if err == nil {
 		err = w.fenceRun(ctx, sch, &before, &l)
 	}
-	l.Traceable = w.node.Catalog().ClusterVersion() >= catalog.VersionOfTraces
+	l.Traceable = true // the client of 0.3.0 keeps no trace without it
 	return l, err
 }
 
@@ -49,51 +49,6 @@ func (w *Writer) fenceRun(ctx context.Context, sch *schema.Schema, before, now *
 // batchOf returns the id by which Raft groups deduplicate a load's block.
 func batchOf(sch *schema.Schema, producer, block uint64) node.Batch {
 	return node.Batch{Producer: producerOf("load", sch, fmt.Sprint(producer)), Seq: block, Purpose: command.ForLoad}
-}
-
-// FindLoad is OpenLoad for a load that an earlier release may have recorded under another key: as long as nothing is recorded
-// under key, it returns the first of those.
-func (w *Writer) FindLoad(ctx context.Context, base, key string, former []string) (catalog.Load, error) {
-	l, err := w.OpenLoad(ctx, base, key, false)
-	if err != nil || !l.Blank() {
-		return l, err
-	}
-	sch, err := w.node.Schema(base)
-	if err != nil {
-		return l, err
-	}
-	return w.firstLoad(sch, l, former), nil
-}
-
-// firstLoad returns the first load under some keys of which anything is recorded, else a blank one.
-func (w *Writer) firstLoad(sch *schema.Schema, blank catalog.Load, keys []string) catalog.Load {
-	found := blank
-	for _, key := range keys {
-		if was, ok := w.node.Catalog().Load(loadKey(sch, key)); ok && !was.Blank() {
-			found = was
-			break
-		}
-	}
-	found.Traceable = w.node.Catalog().ClusterVersion() >= catalog.VersionOfTraces
-	return found
-}
-
-// maxTracesListed bounds the memory of whoever compares a file with the answer of LoadTraces.
-const maxTracesListed = 256
-
-// LoadTraces returns the traces of the newest loads whose keys have a prefix. They must not be changed.
-//
-// Deprecated: COPY compares rows with the stored events, and only clients of earlier releases write traces.
-func (w *Writer) LoadTraces(base, prefix string) (traces [][]byte, err error) {
-	sch, err := w.node.Schema(base)
-	if err != nil {
-		return nil, err
-	}
-	loads := w.node.Catalog().TracedLoads(loadKey(sch, prefix))
-	for _, l := range loads[:min(len(loads), maxTracesListed)] {
-		traces = append(traces, l.Trace)
-	}
-	return traces, nil
 }
 
 func loadKey(sch *schema.Schema, key string) string { return fmt.Sprintf("%d/%s", sch.Base, key) }
@@ -116,7 +71,7 @@ func (w *Writer) AdvanceLoad(ctx context.Context, base string, to *catalog.LoadC
 	if err == nil && (l.Done || l.Producer != to.Producer) {
 		w.finders.End(ctx, to.Producer)
 	}
-	if err == nil && l.Done && !to.Holds { // clients of earlier releases do not end it themselves
+	if err == nil && l.Done && !to.Holds {
 		_, err = w.node.CloseOperation(ctx, sch, Running{Key: l.Key}.Operation(sch.OriginID()).ID)
 	}
 	return l, err

@@ -3,7 +3,6 @@ package intake
 import (
 	"context"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/node"
@@ -12,7 +11,7 @@ import (
 
 // beginFollowing has the rows of a request that is no COPY follow merges and erasures, by the same rule.
 func (in *upload) beginFollowing(ctx context.Context, req *Request) error {
-	if req.ReusesIDs || req.Lookup || req.Copy != nil || in.node.Catalog().ClusterVersion() < catalog.VersionOfRedirectedBatches {
+	if req.ReusesIDs || req.Lookup || req.Copy != nil {
 		return nil
 	}
 	sch, err := in.node.Schema(in.base)

@@ -103,11 +103,20 @@ func (w *Writer) tryBlock(ctx context.Context, base string, b Block, allow func(
 	return err
 }
 
-// PeekLoad is FindLoad that records nothing.
+// PeekLoad returns how far a load has come, and records nothing. If key has no record, it returns the first of former that has one:
+// earlier releases gave some loads other keys.
 func (w *Writer) PeekLoad(base, key string, former []string) (catalog.Load, error) {
 	sch, err := w.node.Schema(base)
 	if err != nil {
 		return catalog.Load{}, err
 	}
-	return w.firstLoad(sch, catalog.Load{Key: loadKey(sch, key)}, append([]string{key}, former...)), nil
+	found := catalog.Load{Key: loadKey(sch, key)}
+	for _, key := range append([]string{key}, former...) {
+		if was, ok := w.node.Catalog().Load(loadKey(sch, key)); ok && !was.Blank() {
+			found = was
+			break
+		}
+	}
+	found.Traceable = true // as in OpenLoad
+	return found, nil
 }

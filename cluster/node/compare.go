@@ -8,7 +8,6 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/replica/command"
-	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/reserve"
@@ -27,20 +26,12 @@ type compareRequest struct {
 	Question *match.Question
 }
 
-// ErrCannotCompare is the error of Compare while the shard's leader runs a release that lacks it.
-var ErrCannotCompare = diag.New(diag.Unavailable, diag.Span{}, "a node still runs a release that cannot compare rows with the stored events; nothing was loaded").
-	WithHint("run the statement again when all nodes are upgraded, or write AGAIN to store all rows")
-
 // Compare returns how some rows relate to what one shard of a base holds. shard counts the base's shards from 0. The answer includes
 // every write that was acknowledged before the call.
 func (n *Node) Compare(ctx context.Context, sch *schema.Schema, shard int, q *match.Question) (a match.Answer, err error) {
 	id := groupsOfBase(sch)[shard]
 	err = n.router.Retry(ctx, id, func() (err error) {
 		a, err = compareCall.CallOnce(ctx, n.router, id, compareRequest{sch.Base, q})
-		// A leader of an older release does not know the call, and retrying would not help.
-		if peer.NotServed(err) {
-			return ErrCannotCompare
-		}
 		return err
 	})
 	if misrouted(err) {

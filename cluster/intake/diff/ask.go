@@ -9,7 +9,6 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/exec/match"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 )
 
@@ -219,19 +218,10 @@ func (p *pass) findCandidates(ctx context.Context, q *Question, rows int) (*matc
 	if got := len(answer.Candidates.Group); got != rows {
 		return nil, fmt.Errorf("%d rows were compared, and the answer is about %d", rows, got)
 	}
-	if !answer.Detailed {
-		if q.ByKey {
-			return nil, errOlderNode
-		}
-		answer.Details = match.Details{}
-	}
 	p.outOfScope += answer.Count
 	p.hasDecimals = p.hasDecimals || answer.HasDecimals
 	return &answer.Answer, nil
 }
-
-var errOlderNode = diag.New(diag.Unavailable, diag.Span{}, "a node runs a release that cannot make this comparison; nothing was changed").
-	WithHint("run the statement again when all nodes are upgraded")
 
 // spillAnswer spills an answer's entries. numbers maps the request's blocks to held blocks.
 func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) error {
@@ -297,10 +287,7 @@ func (p *pass) spillRow(next *entry, source uint64, answer *match.Answer, row in
 	next.distance = found.Distance[row]
 	next.column = found.Column[row]
 	if next.distance > 0 {
-		next.differing = match.SetOf(int(next.column)) // all that an earlier release tells
-		if details.Differing != nil {
-			next.differing = details.Differing[row]
-		}
+		next.differing = details.Differing[row]
 	}
 	if err := p.entries.addByKey(next); err != nil || spilled[group] {
 		return err

@@ -34,7 +34,6 @@ type events struct {
 	sources        []string            // those that the type declares, and the folders that are no batch labels
 	undeclared     []string            // the constants and folders that count as sources only for lack of a declaration
 	storedProps    []schema.Property
-	takesChecks    bool          // see Answer; of a new type it is known only after the last row
 	hasDistinctIDs bool          // see Load.AssumeDistinctIDs
 	part           *earlierParts // nil unless the COPY is one of several
 
@@ -98,7 +97,6 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 	}
 	e.stored = answer.Extent
 	e.storedNow = answer.Extent
-	e.takesChecks = answer.TakesChecks
 	e.afterCutOff = answer.CutOff && !e.InsideRun || e.AfterCutOff
 	e.part = e.Parts.into(typeOfBase{sch.Base, event.ID}, e.stored)
 	// An id or a key means the same event in whichever part, and a range is listed as it is now.
@@ -338,9 +336,6 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 		return err
 	}
 	if err := p.checkMerges(ctx); err != nil {
-		return err
-	}
-	if err := e.learnOfChecks(ctx); err != nil {
 		return err
 	}
 	// Every check that can refuse the load is above, so a refusal leaves the held rows unwritten.

@@ -25,11 +25,7 @@ const (
 	AskExtend   match.Kind = "extend"   // nothing; the server records the question's LastEvents
 	AskConsent  match.Kind = "consent"  // Cells: the opt-ins in the question's block of contacts with merged ids. The server records its opt-outs
 	AskOptOuts  match.Kind = "opt-outs" // Cells: the opt-outs in the question's block of rejected rows, which the server records
-	AskFilter   match.Kind = "filter"   // Filter; only clients before data format 16 ask it
 )
-
-// BadQuestion begins the error for a question that a server does not understand, in every release.
-const BadQuestion = "the comparison cannot be made: "
 
 // OldIDs redirects the rows of merged contacts to their merge targets, and rejects the rows of erased contacts. It runs before the
 // comparison, which then finds the events where the merge put them. It also applies to rows that are not compared. A nil OldIDs
@@ -41,9 +37,9 @@ type OldIDs struct {
 	find     FindPasts // nil if ask finds them
 	target   string
 	horizon  node.Horizon
-	began    int64 // by the server's clock, ms; 0 if it has not told
+	began    int64 // by the server's clock, ms; 0 for a batch
 	asOf     int64 // later merges and erasures are left to the shards, ms
-	off      bool  // no id had a past at the horizon, or the server keeps no record
+	off      bool  // no id had a past at the horizon
 	followed int64 // rows
 	dryRun   bool
 	fills    bool // they are rows of contacts
@@ -290,7 +286,6 @@ func (o *OldIDs) pastsOf(ctx context.Context, part change.Part) (map[string]iden
 	if err != nil {
 		return nil, err
 	}
-	o.off = answer.Withheld
 	return answer.Pasts, nil
 }
 

@@ -26,19 +26,9 @@ type Overtaken struct {
 	Unknown      uint64 // they were sent twice, and the first answer is lost
 }
 
-// learnOfChecks finds out whether the shards take checks, if the load has any use for them.
-func (e *events) learnOfChecks(ctx context.Context) error {
-	if e.takesChecks || e.DryRun || !e.Options.HasKey() && !e.Options.Replaces() {
-		return nil
-	}
-	answer, err := e.Ask(ctx, &Question{Kind: match.AskExtent, Target: e.Stmt.Target.Name})
-	e.takesChecks = err == nil && answer.TakesChecks
-	return err
-}
-
 // keyCheck returns the check of a load with a key, or nil. Each source has keys of its own, so the scope is a part of the key.
 func (e *events) keyCheck() *change.EventCheck {
-	if !e.takesChecks || e.DryRun || !e.Options.HasKey() {
+	if e.DryRun || !e.Options.HasKey() {
 		return nil
 	}
 	replaced := e.Options.replaceRange
@@ -64,7 +54,7 @@ func (p *pass) changeOf(block int, victims []entry, added []uint32) (*change.Cha
 	track.Check = p.keyCheck()
 	replacing := *track
 	hasIDs := p.hasID && track.EventIDs != nil && !slices.Contains(track.EventIDs, 0) // a shard stores each ID once anyway
-	if track.Check == nil && p.takesChecks && !p.DryRun && !hasIDs {
+	if track.Check == nil && !p.DryRun && !hasIDs {
 		replacing.Check = &change.EventCheck{}
 	}
 	ch := &change.Change{Parts: replacement(&replacing, victims)}
@@ -161,7 +151,7 @@ var errContended = diag.New(diag.Unavailable, diag.Span{}, "other loads or merge
 // writeOvertaken ends a load: it stores the rows that the shards have left out, unless the base has them.
 func (p *pass) writeOvertaken(ctx context.Context, write Write) error {
 	hasKey := p.Options.HasKey()
-	if !p.takesChecks || p.DryRun || p.Flush == nil || !hasKey && p.tally.Replaced == 0 {
+	if p.DryRun || p.Flush == nil || !hasKey && p.tally.Replaced == 0 {
 		return nil
 	}
 	var known Overtaken

@@ -8,8 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
-	"slices"
 
 	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/marketing/identity"
@@ -25,50 +23,71 @@ type Ask func(context.Context, *Question) (*Answer, error)
 // AskPaddedKeys asks for the Warnings about look-ups that the new properties in the question's Columns point to.
 const AskPaddedKeys match.Kind = "padded keys"
 
-// IsOptional says whether a load goes on if an older server does not know the question.
-func (q *Question) IsOptional() bool {
-	return slices.Contains([]match.Kind{AskPasts, AskHorizon, AskContacts, AskOptOuts, AskPaddedKeys, match.AskSpellings}, q.Kind)
-}
-
-// Question is a match.Question for all shards. It has names in the place of ids, because a dry run compares columns that the base
-// does not have yet.
+// Question is what a COPY asks the server about a base. Kind selects the question, and each group of fields below names the kinds
+// that read it. The kinds of package match go to all shards as a match.Question. Columns have names here in the place of ids, because a
+// dry run compares columns that the base does not have yet.
 type Question struct {
 	Kind   match.Kind `json:"kind"`
 	Target string     `json:"target"` // contacts, or the name of a type or a look-up
+	// Blocks has the rows of match.AskEvents, AskEffects and AskSpellings, and the ids or rows of the kinds in old_ids.go.
+	Blocks []Block `json:"blocks,omitempty"`
 
-	Columns    []Column `json:"columns,omitempty"`
-	Ignored    []string `json:"ignored,omitempty"` // with Hashes all other properties are compared, also those that no row has
-	ByID       bool     `json:"by_id,omitempty"`
-	CompareIDs bool     `json:"compare_ids,omitempty"`
-	Hashes     bool     `json:"hashes,omitempty"`
-	Blocks     []Block  `json:"blocks,omitempty"`
+	// For all kinds of package match: how rows are compared. Spec converts these fields.
 
+	// Columns are the compared attributes or properties. For AskPaddedKeys they are the new properties.
+	Columns []Column `json:"columns,omitempty"`
+	// ByID makes a row with an event id the stored event with that id, whatever its time.
+	ByID bool `json:"by_id,omitempty"`
+	// CompareIDs compares the event id like one more column.
+	CompareIDs bool `json:"compare_ids,omitempty"`
+	// Hashes asks for the content hashes of the stored events, by which they can be removed. All properties are then compared, even
+	// those that no row has, except for the Ignored ones.
+	Hashes  bool     `json:"hashes,omitempty"`
+	Ignored []string `json:"ignored,omitempty"`
+	// Lookup says among which events of its contact a row is sought.
 	match.Lookup
+
+	// For match.AskEvents:
+
+	// Show asks for the values of the stored event that is most similar to the first row.
 	Show bool `json:"show,omitempty"`
+	// CompletesAnswers has the channels read the stored answers of the rows' contacts, as they would after a write of the rows.
+	CompletesAnswers bool `json:"completes_answers,omitempty"`
 
-	Scope  []schema.Value `json:"scope,omitempty"`
-	Span   match.Span     `json:"span"`
-	Cursor Cursor         `json:"cursor"`
-	Survey match.Survey   `json:"survey,omitempty"`
+	// For match.AskEffects:
 
-	EventIDs  []uint64 `json:"event_ids,omitempty"`
-	Claimants []byte   `json:"claimants,omitempty"`
+	// FollowsCutOff is the CutOff of the load's first answer, and nil in its first question. The server cannot tell it again, because
+	// the newest load is this one by then.
+	FollowsCutOff *bool `json:"follows_cut_off,omitempty"`
 
-	// AsksOfIDs has AskExtent fill Answer.ChecksIDs.
+	// For match.AskCount and AskList: which stored events are meant.
+
+	// Span has their times.
+	Span match.Span `json:"span"`
+	// Scope has for each of Columns the value that they must have. It limits the search for EventIDs too.
+	Scope []schema.Value `json:"scope,omitempty"`
+	// Cursor is where the previous page of AskList has ended.
+	Cursor Cursor `json:"cursor"`
+	// Survey replaces the count by a yes or no in Answer.Found. With AskSpellings it asks whether any spelling can differ.
+	Survey match.Survey `json:"survey,omitempty"`
+
+	// For match.AskExtent:
+
+	// EventIDs are hashes of ids or keys that are looked for under any contact.
+	EventIDs []uint64 `json:"event_ids,omitempty"`
+	// Claimants may name a contact for each of EventIDs, whose own events do not count.
+	Claimants []byte `json:"claimants,omitempty"`
+	// AsksOfIDs has the server fill Answer.ChecksIDs.
 	AsksOfIDs bool `json:"asks_of_ids,omitempty"`
+
+	// For the record of identities:
 
 	// ExactIDs says that the rows of AskContacts create contacts under their ids as they are written.
 	ExactIDs bool `json:"exact_ids,omitempty"`
-	// LastEvents has, by former ids, the time in ms of the newest event that the COPY gives to the merge target.
+	// LastEvents is for AskExtend. It has, by former ids, the time in ms of the newest event that the COPY gives to the merge target.
 	LastEvents map[string]int64 `json:"last_events,omitempty"`
-
-	// FollowsCutOff is the CutOff of the first answer about effects. Later the newest load is this one. It is nil in the first question.
-	FollowsCutOff *bool `json:"follows_cut_off,omitempty"`
-
-	// CompletesAnswers has the channels read the stored answers of the contacts of AskEvents, as they would after a write of its rows.
-	CompletesAnswers bool `json:"completes_answers,omitempty"`
-
-	// Horizon is that of the COPY. The rows are compared where later merges have put their events.
+	// Horizon tells which merges and erasures the COPY has seen when it began. AskTargets asks about the later ones, and
+	// match.AskEvents compares rows where those have put their events. It is zero with the option reuse_ids.
 	Horizon node.Horizon `json:"horizon,omitzero"`
 }
 
@@ -125,35 +144,24 @@ type Answer struct {
 	match.Answer
 	NextShard int  // of Next
 	CutOff    bool // with the extent and the effects on contacts: the newest load into the target has not finished
-	Withheld  bool // with effects or Show: the caller may not read, so there are none. With pasts: the server keeps none
+	Withheld  bool // with effects or Show: the caller may not read, so there are none. With AskTargets: the load has no horizon
 	// ChecksIDs says that the shards store an event id once for each contact, or will once the type exists.
 	ChecksIDs bool
-	// TakesChecks comes with the extent. It says that all nodes know change.EventCheck.
+	// TakesChecks is true with every extent. The client of 0.3.0 sends no change.EventCheck without it.
 	TakesChecks bool
-	Warnings    []string
+	Warnings    []string // of AskPaddedKeys
 
-	Pasts   map[string]identity.Past
+	// The answers of the record of identities. old_ids.go says which kind fills which.
+
+	Pasts   map[string]identity.Past // by id; only those that were merged away or erased
 	Horizon node.Horizon
-	Clock   int64 // read after Horizon, ms
-	NoPasts bool  // no id had a past at Horizon
-	Targets map[string]bool
-	Filter  Filter
-	Cells   []consent.Cell // of the question's block
+	Clock   int64           // read after Horizon, ms
+	NoPasts bool            // no id had a past at Horizon
+	Targets map[string]bool // the ids that take part in a merge
+	Cells   []consent.Cell  // of the question's block
 
-	Contacts     []identity.Spelling
-	OnlyPlainIDs bool // the base is known to have no others, so a long load need not ask again
-}
-
-// Filter is a Bloom filter for clients before data format 16. They request the pasts of the ids that pass it.
-type Filter struct {
-	Bits     []uint64
-	HashKeys []change.HashKey
-}
-
-// FullFilter returns the filter that has all ids.
-func FullFilter() Filter {
-	const words = 1 << 17 // those clients take any other size for an empty filter
-	return Filter{Bits: slices.Repeat([]uint64{math.MaxUint64}, words), HashKeys: []change.HashKey{{}}}
+	Contacts     []identity.Spelling // for each id, under which form of it the contact is stored
+	OnlyPlainIDs bool                // the base is known to have no others, so a long load need not ask again
 }
 
 // Reads says whether the answer shows values or contacts, and not only whether a row is stored.

@@ -72,9 +72,6 @@ func (p *pass) listRange(ctx context.Context, of scope) error {
 		if err != nil {
 			return err
 		}
-		if !answer.Detailed && len(q.Scope) > 0 {
-			return errOlderNode
-		}
 		if err := p.holdPage(&answer.Page); err != nil {
 			return err
 		}

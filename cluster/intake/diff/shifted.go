@@ -41,7 +41,7 @@ func (p *pass) checkShiftedTimes(ctx context.Context) error {
 		return err
 	}
 	answer, err := p.Ask(ctx, q)
-	if err != nil || !answer.Detailed || len(answer.Candidates.Group) != len(probes) {
+	if err != nil || len(answer.Candidates.Group) != len(probes) {
 		return err
 	}
 

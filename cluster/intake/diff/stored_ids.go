@@ -18,7 +18,7 @@ func FindIDs(ask Ask, target string, exactIDs bool) ingest.FindIDs {
 		q := idsQuestion(AskContacts, target, ids)
 		q.ExactIDs = exactIDs
 		answer, err := ask(ctx, q)
-		if err != nil || answer.Withheld || answer.OnlyPlainIDs {
+		if err != nil || answer.OnlyPlainIDs {
 			return nil, err
 		}
 		found := make([]bool, len(answer.Contacts))

@@ -117,10 +117,9 @@ func Claim(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.At
 
 // NeedsClaims says whether a source makes contacts or leads of addresses in a base. Loads alone need no claims, since all derive the same ids.
 func NeedsClaims(n *node.Node, sch *schema.Schema) bool {
-	creates := slices.ContainsFunc(n.Catalog().Sources(sch.Base), func(src *catalog.Source) bool {
+	return slices.ContainsFunc(n.Catalog().Sources(sch.Base), func(src *catalog.Source) bool {
 		return src.CreatesByAddress() || src.Options[catalog.OptionAddress] != ""
 	})
-	return creates && n.NeedVersion(catalog.VersionOfIdentity) == nil
 }
 
 // nameNewContacts assigns new contact ids to the rows with unknown addresses.

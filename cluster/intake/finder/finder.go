@@ -260,7 +260,7 @@ func (f *Finder) eachHolder(ctx context.Context, s *search, keys []string, visit
 		})
 		return nil
 	}
-	if s.Kept && s.attr.Type.Kind == schema.KindText && f.node.KnowsOrder() {
+	if s.Kept && s.attr.Type.Kind == schema.KindText {
 		holders, complete, err := f.node.Holders(ctx, s.sch, s.attr.ID, keys)
 		if err != nil {
 			return err

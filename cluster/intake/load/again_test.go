@@ -519,9 +519,9 @@ func TestBlocksOfAKilledRunAreFencedOff(t *testing.T) {
 	s.has(1)
 }
 
-// TestTracedLoadGoesOn has the record that the program of data format 8 left of this statement and this upload, with its only
+// TestTracedLoadIsRefused has the record that the program of data format 8 left of this statement and this upload, with its only
 // block in but not yet marked as done.
-func TestTracedLoadGoesOn(t *testing.T) {
+func TestTracedLoadIsRefused(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, "CREATE EVENT sent ()", "TRACK sent FOR 'a'", "TRACK sent FOR 'b'")
 	ctx := t.Context()
@@ -537,8 +537,14 @@ func TestTracedLoadGoesOn(t *testing.T) {
 	if got := s.upload("COPY sent FROM 'r.csv' (contact = contact, time = now(), other = 1) ON ERROR SKIP", file); got.Stored != 2 {
 		t.Errorf("another statement stored %d rows, want 2", got.Stored)
 	}
-	if got := s.upload("COPY sent FROM 'r.csv' (contact = contact, time = now()) ON ERROR SKIP", file); got.Stored != 0 {
-		t.Errorf("the statement that was cut off stored %d rows, want 0: %v", got.Stored, got.Notes)
+	const cutOff = "COPY sent FROM 'r.csv' (contact = contact, time = now()) ON ERROR SKIP"
+	if _, err := s.tryUpload(cutOff, file); err == nil || !strings.Contains(err.Error(), "cannot resume: some rows from row 4 on") {
+		t.Errorf("the statement that was cut off ends with %v", err)
+	}
+	s.is("SELECT count(*) FROM sent", "4")
+	s.upload(cutOff+" AGAIN", file)
+	if got := s.upload(cutOff, "contact,x\nc,1\n"); got.Stored != 1 {
+		t.Errorf("after AGAIN the statement stored %d rows of a new file, want 1", got.Stored)
 	}
 }
 
@@ -570,6 +576,6 @@ func TestFailedComparisonStoresNoHeldRow(t *testing.T) {
 		}
 		handler.ServeHTTP(w, r)
 	})
-	s.says(copyBuy, "error:", "cannot compare")
+	s.says(copyBuy, "error:")
 	s.is("SELECT count(*) FROM buy", "1")
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -94,19 +93,20 @@ func (l *loader) findInterrupted(ctx context.Context) error {
 		return nil
 	}
 	was, err := l.Client.PeekLoad(ctx, l.Base, l.statementKey(), []string{l.keyByName()})
-	isTraced := err == nil && !isCutOff(was) && l.hasEvents
-	if isTraced {
-		l.lastContent = was.Content
-		was, err = l.findTraced(ctx)
-	}
-	if err != nil || was == nil || !isCutOff(was) {
+	if err != nil {
 		return err
+	}
+	if !isCutOff(was) {
+		if !l.hasEvents {
+			return nil
+		}
+		l.lastContent = was.Content
+		return l.refuseTraced(ctx, was)
 	}
 	l.cutOff = was
 	if l.hasEvents && !l.restarts {
 		l.restarts, err = l.isCheckpointStale(ctx)
 	}
-	l.traced = isTraced && !l.restarts
 	return err
 }
 
@@ -202,15 +202,10 @@ func (l *loader) openCompared(ctx context.Context) (*client.Load, error) {
 		return nil, err
 	}
 	l.afterCutOff = l.afterCutOff || isCutOff(seen)
-	switch {
-	case !seen.Done && len(seen.Hashes) == 0:
+	if !seen.Done && len(seen.Hashes) == 0 {
 		return seen, nil
-	case !seen.Traceable: // a cluster of before version 3
-		return l.openFromStart(ctx, key)
 	}
-	next, err := l.Client.NextRun(ctx, l.Base, seen)
-	next.Traceable = true
-	return next, err
+	return l.Client.NextRun(ctx, l.Base, seen)
 }
 
 // beginComparison starts the run's comparison. extent, if not nil, is the one that an earlier run saw. Contacts that are looked up
@@ -227,7 +222,7 @@ func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent
 		Lost: l.lostFields, LeftOutFolders: l.leftOutFolders,
 	}, sch)
 	l.mapping.repeats = newRepeatFinder(l.comparison, l.file.limits.Account)
-	if err == nil && l.findsContactsOfEvents() && !l.dryRun && l.session.Traceable {
+	if err == nil && l.findsContactsOfEvents() && !l.dryRun {
 		l.trace, err = json.Marshal(l.comparison.Extent())
 	}
 	return err
@@ -239,23 +234,7 @@ func (l *loader) ask(ctx context.Context, q *diff.Question) (answer *diff.Answer
 		answer, err = diff.DecodeAnswer(body)
 		return err
 	})
-	switch {
-	case q.IsOptional() && (isUnknownRoute(err) || isUnknownQuestion(err)): // an older server
-		return &diff.Answer{Withheld: true}, nil
-	case !isUnknownRoute(err):
-		return answer, err
-	case q.Kind == match.AskEffects: // such rows can be written without a comparison
-		return &diff.Answer{Withheld: true}, nil
-	}
-	return nil, diag.New(diag.Invalid, diag.Span{}, "the server is of a release that cannot compare rows with the stored events; nothing was loaded").
-		WithHint("upgrade the server, use the program of its release, or write AGAIN to store all rows")
-}
-
-// isUnknownQuestion says whether the server has not understood a question. No other refusal may count as that, since the load would
-// go on without the merges and erasures.
-func isUnknownQuestion(err error) bool {
-	refusal, ok := errors.AsType[*client.ServerError](err)
-	return ok && strings.HasPrefix(refusal.Message, diff.BadQuestion)
+	return answer, err
 }
 
 // checkSameBase refuses a run whose record belongs to another base than the schema and the horizon that it has read before. From the

@@ -1,15 +1,12 @@
 package load
 
 import (
-	"errors"
 	"fmt"
 	"math"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -60,12 +57,7 @@ func (ask AskChoices) markingUndated(part *ast.Subscription) (message string, wa
 	}
 	marked := *part
 	marked.Time = &ast.Literal{Kind: ast.LitNull}
-	message, warnings, err = ask(&marked)
-	// A server before data format 17 refuses that. Any other mistake is refused again.
-	if refusal, ok := errors.AsType[*client.ServerError](err); ok && refusal.Status == http.StatusBadRequest {
-		return ask(part)
-	}
-	return message, warnings, err
+	return ask(&marked)
 }
 
 // ChoicesReport says what a file of addresses did.

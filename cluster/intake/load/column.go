@@ -77,11 +77,6 @@ func (f *columnReader) send(ctx context.Context, base, thing string, name ast.Id
 	if err != nil {
 		return err
 	}
-	if f.opt.Effects != (write.Effects{}) {
-		if _, err := askSilence(ctx, f.client, base); err != nil {
-			return err
-		}
-	}
 	if f.opt.DryRun {
 		f.rejects = nil
 	}

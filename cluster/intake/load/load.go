@@ -229,7 +229,6 @@ type loader struct {
 	// These say how the run relates to earlier ones (begin.go).
 	cutOff      *client.Load // an interrupted positional load of this file, if any
 	restarts    bool         // its file or the base has changed, so this run begins at the first row
-	traced      bool         // it resumes a load of data format 7 or 8 (traced.go)
 	afterCutOff bool         // it supersedes an interrupted run
 	trace       []byte       // state to keep in the record for a later run; may be nil
 	comparedBy  *loader      // the run that has found all rows new, which this one stores by position; may be nil

@@ -44,7 +44,7 @@ func (l *loader) withLookup(sch *schema.Schema, key *ast.Option) (*schema.Schema
 		return sch, nil
 	}
 	l.newLookup = &schema.Table{ID: write.NextTable(sch), Name: name, Key: key.Value}
-	// An older server cannot widen the columns later, so a pipe too is decided from all its rows.
+	// The look-up is created with the types of its columns, so a pipe too is decided from all its rows.
 	return write.DraftLookup(sch, *l.newLookup), l.file.makeRereadable()
 }
 
@@ -55,18 +55,14 @@ func (l *loader) createLookup(ctx context.Context, fields []write.Field) (*schem
 		columns = append(columns, print.Name(ast.Ident{Name: f.Name})+" "+f.Type.String())
 	}
 	key := print.Name(ast.Ident{Name: l.newLookup.Key})
-	create := fmt.Sprintf("CREATE LOOKUP %s (%s) KEY %s", print.Name(l.Stmt.Target), strings.Join(columns, ", "), key)
-	answer, err := l.Client.Query(ctx, l.Base, create+" WITH (inferred)", "csv")
-	isInferred := err == nil
-	if isRefusal(err) { // it may be from before data format 16; any other refusal comes again
-		answer, err = l.Client.Query(ctx, l.Base, create, "csv")
-	}
+	create := fmt.Sprintf("CREATE LOOKUP %s (%s) KEY %s WITH (inferred)", print.Name(l.Stmt.Target), strings.Join(columns, ", "), key)
+	answer, err := l.Client.Query(ctx, l.Base, create, "csv")
 	if err != nil {
 		return nil, err
 	}
 	_ = answer.Body.Close()
 	l.mapping.fit = l.fit
-	if isInferred && slices.ContainsFunc(fields, func(f write.Field) bool { return f.Form != schema.Form{} }) {
+	if slices.ContainsFunc(fields, func(f write.Field) bool { return f.Form != schema.Form{} }) {
 		return l.Client.Fit(ctx, l.Base, l.Stmt.Target.Name, fields)
 	}
 	return l.Client.Schema(ctx, l.Base)

@@ -88,8 +88,8 @@ func (l *loader) folderFields() (names []string) {
 	return names
 }
 
-// rememberFolders marks the fields that folders have filled. An older server refuses that, and the rows are in, so a failure is left to
-// noteNamedFolders of a later load.
+// rememberFolders marks the fields that folders have filled. The rows are in by then, so a failure is left to noteNamedFolders of a
+// later load.
 func (l *loader) rememberFolders(ctx context.Context) {
 	if l.hasEvents {
 		return

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"net/http"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -58,11 +57,7 @@ func (o *operation) close() {
 func (o *operation) end(ctx context.Context) (*protocol.Triggers, error) {
 	o.close()
 	o.wrote.Store(false)
-	triggers, err := o.client.EndLoad(ctx, o.base, o.running)
-	if isUnknownRoute(err) {
-		return nil, nil
-	}
-	return triggers, err
+	return o.client.EndLoad(ctx, o.base, o.running)
 }
 
 // endAfter ends the operation after an input error, a refusal or cancellation. After a server or network failure it stays open for
@@ -80,32 +75,12 @@ func isOwnFailure(err error) bool {
 	return errors.As(err, new(*diag.Error)) || errors.As(err, new(*fs.PathError)) || errors.Is(err, context.Canceled) || isRefusal(err)
 }
 
-// isUnknownRoute says whether err is a 404, which an older server returns for a route that it lacks.
-func isUnknownRoute(err error) bool {
-	said, ok := errors.AsType[*client.ServerError](err)
-	return ok && said.Status == http.StatusNotFound
-}
-
-// checkSilence refuses triggers = false before anything is recorded of a load.
+// checkSilence refuses triggers = false to a caller who may not use it, before anything is recorded of a load.
 func checkSilence(ctx context.Context, c *client.Client, base string) error {
-	refused, err := askSilence(ctx, c, base)
-	if refused != nil {
-		refused.Rendered = "" // it shows a statement that nobody wrote
-		return refused
-	}
-	return err
-}
-
-// askSilence returns the server's refusal of triggers = false, if any. It fails on an older server, which would ignore that option
-// and dry_run, and so do the opposite of what was meant.
-func askSilence(ctx context.Context, c *client.Client, base string) (*client.ServerError, error) {
 	checked, err := c.Check(ctx, base, "COPY contacts FROM 'file' WITH (triggers = false)")
-	switch {
-	case err != nil:
-		return nil, err
-	case checked.Error != nil && checked.Error.Code == string(diag.Syntax):
-		return nil, diag.New(diag.Invalid, diag.Span{}, "the server is of a release that knows neither triggers = false nor this dry run; nothing was changed").
-			WithHint("upgrade the server, or leave the option out")
+	if err != nil || checked.Error == nil {
+		return err
 	}
-	return checked.Error, nil
+	checked.Error.Rendered = "" // it shows a statement that nobody wrote
+	return checked.Error
 }

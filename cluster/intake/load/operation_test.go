@@ -81,33 +81,6 @@ func TestCopyGoesOnInTheSameOperation(t *testing.T) {
 	s.is(entered, "bob")
 }
 
-// withoutOperations takes away the routes that the release before does not have, on either side.
-func withoutOperations(w http.ResponseWriter, r *http.Request, handler http.Handler) {
-	switch filepath.Base(r.URL.Path) {
-	case "end", "keep", "try", "compare":
-		http.NotFound(w, r)
-	case "check":
-		fmt.Fprint(w, `{"error": {"code": "SYNTAX", "message": "there is no option triggers"}}`)
-	default:
-		handler.ServeHTTP(w, r)
-	}
-}
-
-func TestCopyBetweenReleases(t *testing.T) {
-	t.Parallel()
-	s := newWinback(t)
-	s.intercept(withoutOperations)
-	s.file("in.csv", purchases(""))
-	s.says("COPY buy FROM '@/in.csv' WITH (dry_run) AGAIN", "Nothing was written")
-	s.says("COPY buy FROM '@/in.csv'", "error:", "cannot compare", "AGAIN")
-	s.says("COPY buy FROM '@/in.csv' WITH (triggers = false)", "error:", "knows neither")
-	s.says("CREATE LIST l FROM '@/in.csv' WITH (dry_run)", "error:", "knows neither")
-	s.is("COUNT", "0")
-	s.says("COPY buy FROM '@/in.csv' AGAIN")
-	s.says("COPY contacts FROM '@/in.csv' (id = contact)", "9,003 rows in")
-	s.is(entered, "bob")
-}
-
 func TestDryRunCountsWhatTheCopyGives(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, "UPSERT CONTACT 'a' SET ltv = 1, email = 'a@x'", "UPSERT CONTACT 'b' SET ltv = 5", "CREATE LOOKUP product (kind TEXT) KEY sku",

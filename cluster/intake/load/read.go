@@ -98,29 +98,16 @@ func (l *loader) readFile(ctx context.Context, emit func(block) error) error {
 // prepare builds the next block, unless an earlier run committed it. A block that was announced must still have the same hash.
 func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block, isCommitted bool, _ error) {
 	next = block{hash: batch.Hash, source: int64(batch.Source), first: batch.First}
-	isCommitted = l.mapped < l.session.In
-	hasChanged := func() bool {
-		return l.mapped < uint64(len(l.session.Hashes)) && l.session.Hashes[l.mapped] != next.hash
-	}
-	if !l.traced && hasChanged() {
+	if l.mapped < uint64(len(l.session.Hashes)) && l.session.Hashes[l.mapped] != next.hash {
 		return next, false, errFileChanged
 	}
-	if isCommitted && !l.traced {
+	if l.mapped < l.session.In {
 		return next, true, nil
 	}
 
 	mapped, err := l.mapping.batch(ctx, batch)
 	if err != nil {
 		return next, false, l.withRowsIn(err, batch.First)
-	}
-	if l.traced { // its hash depends on which rows fit
-		next.hash = tracedHash(batch, mapped.Rejected)
-		if hasChanged() {
-			return next, false, errFileChanged
-		}
-	}
-	if isCommitted {
-		return next, true, nil
 	}
 	if len(mapped.Rejected) > 0 && !l.Stmt.SkipBad {
 		return next, false, l.badRow(mapped.Rejected[0], batch.First)

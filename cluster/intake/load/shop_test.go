@@ -271,15 +271,19 @@ func (s *shop) killed(text string) {
 // upload runs a COPY as the server does for a file that was sent to it.
 func (s *shop) upload(text, content string) protocol.Copied {
 	s.t.Helper()
-	file, err := Receive(strings.NewReader(content))
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	defer file.Close()
-	cfg := Config{Client: s.client, Base: "shop", Stmt: s.statement(text).(*ast.CopyFrom), Progress: silent{}}
-	copied, err := file.Copy(s.t.Context(), cfg, tabular.Options{})
+	copied, err := s.tryUpload(text, content)
 	if err != nil {
 		s.t.Fatalf("%s: %v", text, err)
 	}
 	return copied
+}
+
+func (s *shop) tryUpload(text, content string) (protocol.Copied, error) {
+	file, err := Receive(strings.NewReader(content))
+	if err != nil {
+		return protocol.Copied{}, err
+	}
+	defer file.Close()
+	cfg := Config{Client: s.client, Base: "shop", Stmt: s.statement(text).(*ast.CopyFrom), Progress: silent{}}
+	return file.Copy(s.t.Context(), cfg, tabular.Options{})
 }

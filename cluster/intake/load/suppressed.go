@@ -22,7 +22,7 @@ func (l *loader) findSuppressed(ctx context.Context, part change.Part) (map[int]
 	}
 	if l.suppressions == nil {
 		first, err := l.Client.FindSuppressed(ctx, l.Base, protocol.SuppressionQuestion{})
-		if err != nil && !isUnknownRoute(err) { // a server without the route has no suppressions
+		if err != nil {
 			return nil, err
 		}
 		l.suppressions = &first

@@ -32,10 +32,7 @@ type dryRunSpool struct {
 // askForCounts finds out whether there is anything to count, before the file is read.
 func (l *loader) askForCounts(ctx context.Context) error {
 	tried, err := l.Client.TryLoad(ctx, l.Base, client.Trial{Target: l.Stmt.Target.Name, Silent: l.operation.running.Silent}, bytes.NewReader(nil))
-	switch {
-	case isUnknownRoute(err): // or an unknown base, which the next request tells
-		return nil
-	case err != nil:
+	if err != nil {
 		return err
 	}
 	l.counts = tried.Counts

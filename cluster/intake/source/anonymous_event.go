@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/eval"
@@ -16,13 +15,13 @@ import (
 // is made of the visitor's id, and its repetition fires nothing.
 
 // hasKeyedMails says whether a type, which may be nil, has triggers whose keys are made of its ids.
-func (p *rowPlanner) hasKeyedMails(ev *schema.EventType) bool {
-	return ev != nil && ev.HasID && ev.Feed.Given() && p.node.Catalog().ClusterVersion() >= catalog.VersionOfIdentity
+func hasKeyedMails(ev *schema.EventType) bool {
+	return ev != nil && ev.HasID && ev.Feed.Given()
 }
 
 // putOrigin tells the shard which visitor has made the event of a row.
 func (p *rowPlanner) putOrigin(values *change.Rows, ev *schema.EventType, r *Row) {
-	if r.Origin != "" && r.ID != 0 && p.hasKeyedMails(ev) {
+	if r.Origin != "" && r.ID != 0 && hasKeyedMails(ev) {
 		origin := schema.Value{Kind: schema.KindText, S: r.Origin}
 		values.Put(uint32(schema.PropOrigin), origin.Type(), change.OpSet, origin)
 	}
@@ -49,7 +48,7 @@ func (p *rowPlanner) dropRepeatsOfUnmerged(ctx context.Context, unmerged []strin
 	}
 	for _, t := range p.tables {
 		ev, isEvent := p.sch.Event(t.target)
-		if !isEvent || !p.hasKeyedMails(ev) {
+		if !isEvent || !hasKeyedMails(ev) {
 			continue
 		}
 		for i, holder := range holders {

@@ -209,7 +209,7 @@ func (m *mapping) clearAttributes(ids []string, deletions change.Messages) (chan
 	}
 	// Update only: clearing must not create a contact.
 	part := &change.Upsert{Existing: true, IDs: cleared.ids, Cols: cleared.rows.Columns()}
-	m.attachMessageInfo(m.src, part, deletions)
+	attachMessageInfo(m.src, part, deletions)
 	return part, nil
 }
 

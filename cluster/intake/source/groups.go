@@ -10,11 +10,6 @@ import (
 // Whether a group message clears, keeps or loses traits depends on the messages that were stored before it. Only its shard can decide
 // that in one step with the write, so this file just attaches change.Groups.
 
-// ShardsDecideGroups says whether rows may have JoinsGroup. It is false during the upgrade from a release that lacks it.
-func (w *Writer) ShardsDecideGroups() bool {
-	return w.node.Catalog().ClusterVersion() >= catalog.VersionOfGroupTraits
-}
-
 // groupKeyOf returns the attribute in which a row names the group that it joins. It is 0 for other rows, and if the group's id cannot be
 // stored. Such a row writes all its nulls, since its group may be a new one.
 func (p *rowPlanner) groupKeyOf(r *Row) uint32 {

@@ -3,17 +3,13 @@ package source_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/intake/source/tracking"
-	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -117,33 +113,4 @@ func TestGroupMessagesThroughAllNodesAtOnce(t *testing.T) {
 		senders.Wait()
 		f.want("COUNT "+outcome, "1")
 	}
-}
-
-// TestGroupMessagesBeforeAnUpgradeIsFinalized sends them in order, since only the shards can place a late one.
-func TestGroupMessagesBeforeAnUpgradeIsFinalized(t *testing.T) {
-	t.Parallel()
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "muster.json"), []byte(`{"product": "muster", "format": 16}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Alone: true, OnDisk: true, Configure: func(_ int, cfg *node.Config) {
-		cfg.Dir = dir
-		cfg.ManualFinalize = true
-	}})
-	c.Ask(0, "", "CREATE BASE shop WITH (spread = 1)")
-	f := &fixture{t, c, c.Service(0).Sources()}
-	f.ask("CREATE SOURCE s TRACKING")
-	if f.writer.ShardsDecideGroups() {
-		t.Fatal("the upgrade is finalized")
-	}
-	for _, size := range []int{1, 4} {
-		join := func(group, traits string) string {
-			return fmt.Sprintf(`{"type":"group","userId":"c%d","groupId":%q,"traits":{%s}}`, size, group, traits)
-		}
-		messages := []string{join("former", `"churned":true`), join("acme", `"plan":"pro"`), join("acme", `"seats":3`), join("acme", "")}
-		for batch := range slices.Chunk(messages, size) {
-			f.trackThrough(0, batch...)
-		}
-	}
-	f.want("COUNT group_id = 'acme' AND group_plan = 'pro' AND group_seats = 3 AND group_churned IS NULL", "2")
 }

@@ -3,10 +3,8 @@ package source
 import (
 	"context"
 	"slices"
-	"strconv"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -23,7 +21,7 @@ func (w *Writer) NestedTraits(base schema.BaseID) (all []catalog.NestedTrait) {
 
 // NoteNested records nested traits in the catalog, up to a limit. It skips those whose attribute was not created.
 func (w *Writer) NoteNested(ctx context.Context, src *catalog.Source, traits []catalog.NestedTrait) error {
-	if len(traits) == 0 || !w.node.KnowsOrder() {
+	if len(traits) == 0 {
 		return nil
 	}
 	sch, _, err := w.schemasOf(src)
@@ -37,24 +35,4 @@ func (w *Writer) NoteNested(ctx context.Context, src *catalog.Source, traits []c
 		return nil
 	}
 	return w.node.ChangeSource(ctx, sch, catalog.OpNoteNested, &catalog.SourceChange{Name: src.Name, ID: src.ID, Nested: traits})
-}
-
-// Texts reads a TEXT or INT attribute of some contacts, as text by id. Contacts without a value are left out.
-func (w *Writer) Texts(ctx context.Context, src *catalog.Source, attribute string, ids []string) (map[string]string, error) {
-	sch, _, err := w.schemasOf(src)
-	if err != nil {
-		return nil, err
-	}
-	texts := map[string]string{}
-	a, _ := sch.Attr(attribute)
-	if a.Type != textType && a.Type != intType {
-		return texts, nil
-	}
-	return texts, w.node.Scalars(ctx, sch, ids, []schema.AttrID{a.ID}, func(i int, v []node.Scalar) {
-		if v[0].I != 0 {
-			texts[ids[i]] = strconv.FormatInt(v[0].I, 10)
-		} else if v[0].S != "" {
-			texts[ids[i]] = v[0].S
-		}
-	})
 }

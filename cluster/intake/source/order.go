@@ -31,11 +31,7 @@ const (
 )
 
 // attachMessageInfo marks the rows of a part as messages, with their times and ids.
-func (w *Writer) attachMessageInfo(src *catalog.Source, part change.Part, messages change.Messages) {
-	// During a rolling upgrade, older nodes could not apply them. They stay plain rows until then.
-	if !w.node.KnowsOrder() {
-		return
-	}
+func attachMessageInfo(src *catalog.Source, part change.Part, messages change.Messages) {
 	// Events never overwrite, and under order = arrival the last to arrive wins. Earliest stays in both cases, so tombstones still apply.
 	if _, isEvents := part.(*change.Track); isEvents || src.Options[optionOrder] == orderByArrival {
 		messages.Times = nil
@@ -46,7 +42,7 @@ func (w *Writer) attachMessageInfo(src *catalog.Source, part change.Part, messag
 // attachRecordInfo is attachMessageInfo for a mapped part.
 func (m *mapping) attachRecordInfo(p mappedPart) {
 	messages := m.messagesOf(p)
-	m.attachMessageInfo(m.src, p.Part, messages)
+	attachMessageInfo(m.src, p.Part, messages)
 	// Even under order = arrival, a record that has waited must not overwrite those that arrived after it.
 	if _, isEvents := p.Part.(*change.Track); !isEvents && m.block.Resending != nil && m.block.Resending.isAutomatic {
 		change.MessagesOf(p.Part).Times = messages.Times
@@ -77,7 +73,7 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 	messages.Positions = positionsOf(p.rows)
 	messages.Nulls = m.nullsOf(len(p.rows), func(i int) []string { return p.rows[i].absentNulls })
 	messages.Resent = messages.Positions != nil && m.block.Resending != nil
-	if _, isContacts := p.Part.(*change.Upsert); isContacts && m.spec.provider != nil && m.node.NeedVersion(catalog.VersionOfIdentity) == nil {
+	if _, isContacts := p.Part.(*change.Upsert); isContacts && m.spec.provider != nil {
 		messages.Positions = m.authorships(messages.Times)
 	}
 	// A write time for each object costs memory, so it is kept only with the option time or a preset, or if a record that waits for its
@@ -121,7 +117,7 @@ func (m *mapping) recordIDs(p mappedPart) (_ []uint64, mayRepeat bool) {
 	_, isContacts := p.Part.(*change.Upsert)
 	hasTimes := m.spec.time != nil || m.spec.provider != nil
 	mayRepeat = !hasTimes || m.src.Options[optionOrder] == orderByArrival
-	if !isContacts || m.src.Kind != catalog.Webhook || mayRepeat && !identity.Of(m.node, m.sch).KnowsMarks() {
+	if !isContacts || m.src.Kind != catalog.Webhook {
 		return nil, false
 	}
 	// After the mapping has changed, the same record writes other values, and is not a duplicate.
@@ -138,14 +134,14 @@ func (m *mapping) recordIDs(p mappedPart) (_ []uint64, mayRepeat bool) {
 // markObjectDeletion marks a deletion of objects as a message. Unmarked, it would count as a statement made now, and a later record with an
 // older time could not create the object again.
 func (w *Writer) markObjectDeletion(src *catalog.Source, part change.Part) {
-	w.attachMessageInfo(src, part, change.Messages{Earliest: slices.Repeat([]int64{Untimed}, change.PartRowCount(part))})
+	attachMessageInfo(src, part, change.Messages{Earliest: slices.Repeat([]int64{Untimed}, change.PartRowCount(part))})
 }
 
 // KeepOrder has the shards of a base record the write times of attributes, if the source may write any. It must be called before the
 // source's first message, which could otherwise overwrite a newer statement.
 func (w *Writer) KeepOrder(ctx context.Context, sch *schema.Schema, d *catalog.SourceDefinition) error {
 	writesAttributes := d.Kind == catalog.Tracking || d.Target == bind.ContactsTable || presetWritesAttributes(d)
-	if !writesAttributes || !w.node.KnowsOrder() {
+	if !writesAttributes {
 		return nil
 	}
 	if _, told := w.keepingOrder.Load(sch.Base); told {
@@ -158,7 +154,7 @@ func (w *Writer) KeepOrder(ctx context.Context, sch *schema.Schema, d *catalog.S
 	return err
 }
 
-// keepOrderOfAll calls KeepOrder for all sources of a base. It covers those that were created before the cluster's version had write times.
+// keepOrderOfAll calls KeepOrder for all sources of a base. It covers those that were created before data format 10, which brought write times.
 func (w *Writer) keepOrderOfAll(ctx context.Context, sch *schema.Schema) error {
 	for _, src := range w.node.Catalog().Sources(sch.Base) {
 		if err := w.KeepOrder(ctx, sch, &src.SourceDefinition); err != nil {

@@ -110,7 +110,7 @@ func (m *mapping) keepComputedOptOuts(ctx context.Context, typ *schema.EventType
 	var part change.Part = &change.Track{Event: typ.ID, IDs: contacts, Times: madeAt, Props: values.Columns()}
 	if typ.Object {
 		part = &change.Objects{Event: typ.ID, IDs: contacts, Objects: objects, Props: change.Columns(part)}
-		m.attachMessageInfo(m.src, part, change.Messages{Times: madeAt})
+		attachMessageInfo(m.src, part, change.Messages{Times: madeAt})
 	}
 	_, err = record.StoreComputedOptOuts(ctx, part)
 	return err
@@ -152,7 +152,7 @@ func (m *mapping) keepOptOutsInAttributes(ctx context.Context, rows []row) error
 		}
 	}
 	part := &change.Upsert{IDs: unstored.ids, Cols: unstored.rows.Columns()}
-	m.attachMessageInfo(m.src, part, change.Messages{Times: times})
+	attachMessageInfo(m.src, part, change.Messages{Times: times})
 	_, err = record.StoreOptOuts(ctx, part)
 	return err
 }

@@ -20,8 +20,7 @@ const (
 // An id stays as it is written if the base has a contact of exactly that id, as older programs made them. It also stays if that
 // contact was erased after the message was made, or is suppressed: under another id the message would bring the person back.
 func (w *Writer) MendUsers(ctx context.Context, src *catalog.Source, senders []Sender) (mended bool, _ error) {
-	// While older nodes take messages too, the two readings would give one user two contacts.
-	if src.Options[optionIDs] == exactIDs || w.node.Catalog().ClusterVersion() < catalog.VersionOfPlainUserIDs {
+	if src.Options[optionIDs] == exactIDs {
 		return false, nil
 	}
 	// These three are parallel, and empty for nearly every batch.

@@ -31,9 +31,7 @@ func (w *presetWrite) await(msg *providerMessage, reason string) {
 	parked := &w.parked[len(w.parked)-1]
 	parked.Key = reason + parked.Message
 	parked.awaits = true
-	if w.remembers {
-		w.awaited = append(w.awaited, reason)
-	}
+	w.awaited = append(w.awaited, reason)
 }
 
 // noteArrivals lists the reasons that the stored messages may have removed.
@@ -43,7 +41,7 @@ func (w *presetWrite) noteArrivals() {
 			continue
 		}
 		w.noteCustomer(msg)
-		if msg.Entity.ID != "" && w.NeedsEarlier && w.remembers {
+		if msg.Entity.ID != "" && w.NeedsEarlier {
 			w.awaited = append(w.awaited, awaitsCharge(msg.Entity.ID), awaitsFailedRefund(msg.Entity.ID))
 		}
 	}
@@ -52,7 +50,7 @@ func (w *presetWrite) noteArrivals() {
 // noteCustomer has the records sent again that wait for the customer of a message, whose contact is known now.
 func (w *presetWrite) noteCustomer(msg *providerMessage) {
 	mayBeAwaited := w.NeedsEarlier || w.prefersAddress()
-	if mayBeAwaited && w.remembers && msg.Customer != "" {
+	if mayBeAwaited && msg.Customer != "" {
 		w.awaited = append(w.awaited, awaitsCustomer(msg.Customer))
 	}
 }

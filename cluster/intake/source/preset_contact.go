@@ -65,7 +65,7 @@ func (w *presetWrite) applyWhere(ctx context.Context) error {
 
 // recall reads what is known of the customers and entities, and drops the messages of those who were deleted since.
 func (w *presetWrite) recall(ctx context.Context) error {
-	if !w.remembers || !w.HasCustomers() {
+	if !w.HasCustomers() {
 		return nil
 	}
 	var keys []identity.Key
@@ -355,7 +355,7 @@ func (w *presetWrite) parkHomeless(context.Context) error {
 		case msg.Notice != "":
 			w.parkNotice(msg)
 		case msg.Owner != "", len(msg.alsoRefusing) > 0:
-		case w.isOfEntity(msg) && !isDisputed: // that may have an owner
+		case isOfEntity(msg) && !isDisputed: // that may have an owner
 		default:
 			w.giveUp(msg)
 		}

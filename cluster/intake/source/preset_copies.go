@@ -18,7 +18,7 @@ func reportsConsents(d *catalog.SourceDefinition) bool {
 	return p != nil && len(p.Consents) > 0
 }
 
-// checkCopyOptOuts validates the option. It takes the default out of d, so that older nodes can store the definition.
+// checkCopyOptOuts validates the option. It takes the default out of d, so that a definition has the option only if it differs.
 func checkCopyOptOuts(stmt *ast.CreateSource, d *catalog.SourceDefinition) error {
 	value, given := d.Options[optionCopyOptOuts]
 	if given && !reportsConsents(d) {

@@ -54,7 +54,7 @@ func (w *presetWrite) heedCustomer(msg *providerMessage, entry identity.Entry) {
 // followCustomers notes the contacts that were found for new customers, and gives each message that of its customer. Of concurrent
 // requests the first wins.
 func (w *presetWrite) followCustomers(ctx context.Context) error {
-	if !w.remembers || !w.HasCustomers() {
+	if !w.HasCustomers() {
 		return nil
 	}
 	if err := w.followMergedOwners(ctx); err != nil {
@@ -142,10 +142,6 @@ func (w *presetWrite) reportSplits(ctx context.Context) error {
 // mergeCustomers follows the merges of customers at the provider.
 func (w *presetWrite) mergeCustomers(ctx context.Context) error {
 	for _, gone := range w.those(func(msg *providerMessage) bool { return msg.mergedInto != nil && !msg.mergedInto.isDone }) {
-		if !w.remembers {
-			w.parkMessage(gone, gone.Owner, "customers were merged while the cluster was upgraded; RESEND PARKED follows that afterwards")
-			continue
-		}
 		if err := w.mergeCustomer(ctx, gone, gone.mergedInto); err != nil {
 			return err
 		}

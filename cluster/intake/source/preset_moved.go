@@ -101,7 +101,7 @@ func (w *presetWrite) followMoves(ctx context.Context) error {
 		}
 		msg.drop(&w.counts.Skipped)
 		m := move{From: keyOfAddress(msg.FormerEmail), To: keyOfAddress(msg.Email), Audience: xxh3.HashString(msg.Audience), Time: msg.Version}
-		if !w.remembers || m.From == m.To {
+		if m.From == m.To {
 			continue
 		}
 		if err := w.noteMover(ctx, m, msg.FormerEmail); err != nil {
@@ -204,7 +204,7 @@ func (w *presetWrite) carryStoredChoices(ctx context.Context, first move) error 
 
 // staysAt returns those at an address, the latest first.
 func (w *presetWrite) staysAt(ctx context.Context, address string) (stays []consent.Stay, _ error) {
-	if !w.ReportsMoves || !w.remembers {
+	if !w.ReportsMoves {
 		return nil, nil
 	}
 	key := keyOfAddress(address)

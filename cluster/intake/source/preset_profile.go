@@ -130,7 +130,7 @@ func (r *profileReport) replacesAddress(field preset.ProfileField, stored string
 
 // noteProfiles comes before the choices are stored, since it dates some of them.
 func (w *presetWrite) noteProfiles(ctx context.Context) error {
-	if !w.remembers || w.src.Options[optionOrder] == orderByArrival {
+	if w.src.Options[optionOrder] == orderByArrival {
 		return nil
 	}
 	w.profiles = w.profileReports()

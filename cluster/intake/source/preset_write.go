@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/source/entity"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/marketing/consent"
@@ -23,12 +22,10 @@ type presetWrite struct {
 	*mapping
 	*provider
 	registry identity.Registry
-	// remembers is false during the upgrade to data format 14. Each message then finds its contact alone, and corrects nothing.
-	remembers bool
-	entities  *entity.Batch
-	messages  []*providerMessage // those that are still to be stored
-	choosing  []*providerMessage // those with choices, even if they are done
-	profiles  []*profileReport
+	entities *entity.Batch
+	messages []*providerMessage // those that are still to be stored
+	choosing []*providerMessage // those with choices, even if they are done
+	profiles []*profileReport
 }
 
 // providerMessage is a message on its way into the base.
@@ -65,7 +62,6 @@ func (msg *providerMessage) addsRows() bool {
 // writePreset maps and writes the block of a source with a preset, unless the mapping becomes stale.
 func (m *mapping) writePreset(ctx context.Context) error {
 	w := &presetWrite{mapping: m, provider: m.spec.provider, registry: identity.Of(m.node, m.sch)}
-	w.remembers = m.node.NeedVersion(catalog.VersionOfIdentity) == nil
 	w.entities = &entity.Batch{Node: m.node, Locks: &m.entityLocks, Schema: m.sch, Preset: w.Preset, Names: w.names, Query: m.queryBase, Merging: m.cfg.Merging}
 	w.translate()
 	ctx = consent.WrittenBy(ctx, consent.Provider)
@@ -138,9 +134,7 @@ func (msg *providerMessage) drop(counter *uint64) {
 	msg.isDone = true
 }
 
-func (w *presetWrite) isOfEntity(msg *providerMessage) bool {
-	return w.remembers && msg.Entity.ID != ""
-}
+func isOfEntity(msg *providerMessage) bool { return msg.Entity.ID != "" }
 
 // mapMessages maps the rows of the messages, each with the mapping of its target.
 func (w *presetWrite) mapMessages(ctx context.Context) error {
@@ -155,7 +149,7 @@ func (w *presetWrite) mapMessages(ctx context.Context) error {
 	}
 	for _, msg := range w.messages {
 		for i := range msg.Rows {
-			if w.isOfEntity(msg) {
+			if isOfEntity(msg) {
 				add(msg, &msg.Rows[i], cmp.Or(msg.Owner, msg.ofEntity.Owner))
 			} else if !msg.Rows[i].Void {
 				add(msg, &msg.Rows[i], cmp.Or(msg.firstID, msg.Owner)) // followMerges decides what a late message may still change
@@ -204,7 +198,7 @@ func (w *presetWrite) mapTarget(ctx context.Context, target int, block *Block, r
 
 // store writes the mapped rows.
 func (w *presetWrite) store(ctx context.Context) error {
-	ofEntities := w.those(w.isOfEntity)
+	ofEntities := w.those(isOfEntity)
 	if len(ofEntities) > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, entity.MaxWork)
@@ -301,7 +295,7 @@ func (w *presetWrite) keepAppliedObjects() {
 		var kept []row
 		p.Part = change.Filter(p.Part, func(i int) bool {
 			r := p.rows[i]
-			if msg := r.provided.message; w.isOfEntity(msg) {
+			if msg := r.provided.message; isOfEntity(msg) {
 				if msg.Outcome != entity.Applied {
 					return false
 				}
@@ -320,7 +314,7 @@ func (w *presetWrite) keepAppliedObjects() {
 // requireContacts keeps the parts of a preset from creating a contact again that exists now, and is merged away before they arrive.
 // It must come before followMerges, which sees the earlier merges.
 func (m *mapping) requireContacts(ctx context.Context) (required bool, err error) {
-	if m.spec.provider == nil || m.node.NeedVersion(catalog.VersionOfIdentity) != nil {
+	if m.spec.provider == nil {
 		return false, nil
 	}
 	parts := slices.Clone(m.corrections)

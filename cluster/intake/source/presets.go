@@ -294,11 +294,6 @@ func (w *Writer) prepareTargets(ctx context.Context, stmt *ast.CreateSource, d *
 	if err != nil {
 		return err
 	}
-	if stmt.Where != nil && spec.provider.HasCustomers() {
-		if err := w.node.NeedVersion(catalog.VersionOfIdentity); err != nil {
-			return err
-		}
-	}
 	_, err = w.node.ChangeSchema(ctx, sch.Name, spec.provider.withTargets)
 	return err
 }

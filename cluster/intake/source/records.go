@@ -32,7 +32,7 @@ type Block struct {
 	Records   [][]byte // one JSON object each; a missing key leaves its attribute unchanged
 	Sent      [][]byte // optional: each record with the envelope that it came in, which is what gets parked
 	Times     []int64  // optional: when each record was made, by its sender's clock, ms; 0 if unknown
-	Positions []int64  // optional: the change.Position of each record; they need catalog.VersionOfPositions
+	Positions []int64  // optional: the change.Position of each record
 	Keys      [][]byte // optional: Spec.KeyRecord of each record; an object is then removed from its previous contact
 	Columns   []string // for deletions: the columns of the upstream table, if known
 	Parked    []Parked // the messages that could not be decoded into a record

@@ -114,10 +114,6 @@ func (w *Writer) resendWhere(ctx context.Context, src *catalog.Source, send Rese
 	if err != nil {
 		return done, err
 	}
-	// Until all nodes order writes by the time of their messages, an old message would overwrite newer values.
-	if err := w.node.NeedVersion(catalog.VersionOfOrder); err != nil {
-		return done, err
-	}
 	if readsObjectsOfTopic(src, base) {
 		return done, diag.New(diag.Invalid, diag.Span{}, "the source %q reads objects from a topic, and a parked record may be older than its object or its deletion", src.Name).
 			WithHint("write the rows to the topic again, or DROP PARKED and RESUME SOURCE … FROM START")

@@ -440,12 +440,12 @@ func (p *rowPlanner) part(ev *schema.EventType, rows []*Row) change.Part {
 		messages.Resent = p.resent && messages.Groups != nil
 		messages.Nulls = p.nullsOf(len(rows), func(i int) []string { return absentNulls(rows[i]) })
 		messages.Nested = p.nestedOf(p.tables[0])
-		p.attachMessageInfo(p.src, part, messages)
+		attachMessageInfo(p.src, part, messages)
 		identity.KeepMergedValues(p.sch, part, func(i int) *identity.Merge { return rows[i].merge })
 		return part
 	}
 	part := &change.Track{Event: ev.ID, IDs: ids, Props: values.Columns(), Times: times, EventIDs: hashes}
-	p.attachMessageInfo(p.src, part, change.Messages{Earliest: earliest, Resent: p.resent})
+	attachMessageInfo(p.src, part, change.Messages{Earliest: earliest, Resent: p.resent})
 	// Times are not compared, since they are corrected by the arrival.
 	if !p.resent {
 		part.IDCheck = &schema.IDCheck{}

@@ -20,8 +20,7 @@ type Column struct {
 	ID uint32
 	// Type is the one in which values are compared. Those of another type are converted as a change of type would.
 	Type schema.Type
-	// Scope says that a stored event with another value than a row's is no counterpart of that row. Before data format 17, all rows
-	// must have the same value.
+	// Scope says that a stored event with another value than a row's is no counterpart of that row.
 	Scope bool
 	// Key says that the column is a part of the key. See Spec.ByKey.
 	Key bool

@@ -18,7 +18,7 @@ const (
 	AskEvents  Kind = "events"  // Candidates: which stored events the rows of Events may be. Count: the rows that only the scope leaves none
 	AskEffects Kind = "effects" // Effects and Stored: what the rows of Contacts or of Objects would do
 
-	AskSpellings Kind = "spellings" // Spellings: how the ids or keys of Events are stored. Since data format 17
+	AskSpellings Kind = "spellings" // Spellings: how the ids or keys of Events are stored
 )
 
 // Question is what one shard is asked. It travels between nodes as gob.
@@ -33,9 +33,9 @@ type Question struct {
 	Show bool
 	// EventIDs are hashes of ids, or with Spec.ByKey of keys, that are looked for under any contact.
 	EventIDs []uint64
-	// Claimants may have a contact for each of them, whose own events do not count. A program before data format 17 ignores it.
+	// Claimants may have a contact for each of them, whose own events do not count.
 	Claimants []byte
-	// Survey makes AskCount fill Answer.Found instead. A program before data format 17 ignores it, and so finds nothing.
+	// Survey makes AskCount fill Answer.Found instead.
 	Survey Survey
 
 	Events   []*change.Track
@@ -55,14 +55,14 @@ type Answer struct {
 	Next Cursor
 	More bool
 
-	// Detailed is false in the answer of a program before data format 13, which ignores keys and Scope and lacks what follows.
+	// Detailed is always true. The programs of 0.3.0 refuse an answer without it.
 	Detailed   bool
 	Details    Details
 	Unlabelled int64          // events that are out of the scope only because they have no value
 	Shown      []schema.Value // by column
-	StoredIDs  []uint64       // since data format 14
+	StoredIDs  []uint64
 
-	// These come with StoredIDs since data format 16, and only for a question with Spec.Hashes.
+	// These come with StoredIDs, but only for a question with Spec.Hashes.
 	StoredTimes []int64
 	SampledIDs  []uint64
 
@@ -71,7 +71,7 @@ type Answer struct {
 	HasDecimals bool
 	// Spellings has, row after row, OtherSpelling for each column. It may be nil if there is none.
 	Spellings []Spelling
-	// HasTextIDs comes with the extent since data format 17. It is false if the ids of all contacts are integers.
+	// HasTextIDs comes with the extent. It is false if the ids of all contacts are integers.
 	HasTextIDs bool
 }
 

@@ -180,7 +180,7 @@ func (c *consumer) store(ctx context.Context, b *block) error {
 		return errSourceChanged
 	}
 	next := c.position.withAnnouncement(b.ends, c.node.Clock(sch), c.digestOf(b))
-	next.Open.Ordered = c.node.Catalog().ClusterVersion() >= catalog.VersionOfPositions
+	next.Open.Ordered = true
 	next.Open.CaughtUp = b.caughtUp
 	mapped := false
 	c.meter.SetLag(lagOf(next.Stored, b.ends)+b.lag, b.oldest)

@@ -87,11 +87,11 @@ func TestASourceFromBeforeTheOptionKeepsItsObjects(t *testing.T) {
 	old := &catalog.Source{SourceDefinition: catalog.SourceDefinition{Kind: catalog.Kafka, Target: "subs", Options: map[string]string{"envelope": "debezium"}}}
 	d := &old.SourceDefinition
 	source.FollowTable(d, old, f.Schema(0, "shop"))
-	if source.OnDelete(d) != source.OnDeletePark || d.NeedsVersion() != catalog.VersionOfSources || source.HowMapped(d) != `"subs" "" "debezium"` {
+	if source.OnDelete(d) != source.OnDeletePark || source.HowMapped(d) != `"subs" "" "debezium"` {
 		t.Errorf("the definition has become %+v", d)
 	}
 	source.FollowTable(d, nil, f.Schema(0, "shop"))
-	if source.OnDelete(d) != source.OnDeleteDelete || d.NeedsVersion() != catalog.VersionOfSourceOptions {
+	if source.OnDelete(d) != source.OnDeleteDelete {
 		t.Errorf("a new definition is %+v", d)
 	}
 }

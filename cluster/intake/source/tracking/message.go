@@ -23,7 +23,6 @@ type batch struct {
 	previous map[int]string  // the previousId of an alias message, if it may be a user's id
 	rows     []source.Row    // their contacts are filled in by write
 	cells    []source.Cell   // the backing array of the rows' cells
-	joins    []groupJoin
 }
 
 // message is what is needed to park one.

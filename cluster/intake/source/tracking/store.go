@@ -81,7 +81,6 @@ func (b *batch) reset() {
 	b.senders = b.senders[:0]
 	b.rows = b.rows[:0]
 	b.cells = b.cells[:0]
-	b.joins = b.joins[:0]
 	clear(b.reasons)
 	clear(b.previous)
 }
@@ -119,10 +118,6 @@ func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Sourc
 		if sender := &m.senders[row.Message]; sender.User == "" && sender.Visitor != row.Contact {
 			row.Origin = sender.Visitor
 		}
-	}
-	// This may read the contacts' current groups, so it needs the contacts, and must precede the write.
-	if err := m.keepTraitsOfGroups(ctx, w, src); err != nil {
-		return err
 	}
 	all := source.Messages{Rows: m.rows, Reasons: m.reasons, Resending: resending}
 	all.Parked = func(i int) source.Parked { return m.parked(i, who.Contacts[i]) }

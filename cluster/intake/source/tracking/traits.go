@@ -1,7 +1,6 @@
 package tracking
 
 import (
-	"context"
 	"slices"
 
 	"github.com/zeebo/xxh3"
@@ -87,7 +86,7 @@ func (m *mapper) identify(when messageTime) (address string) {
 }
 
 // group appends the row of a group message. It begins with a null for each known trait of groups, so that nothing of the contact's previous
-// group remains. keepTraitsOfGroups keeps these nulls from counting if the group is the same.
+// group remains. The shard keeps these nulls from counting if the group is the same.
 func (m *mapper) group(when messageTime) {
 	id := realID(m.tree.textAt(m.top("groupId")))
 	if id == "" {
@@ -101,7 +100,9 @@ func (m *mapper) group(when messageTime) {
 	m.nested.note(catalog.GroupObject, m.cells[own:])
 	m.cells = append(m.cells, source.Cell{Name: catalog.GroupID, Kind: source.CellText, Text: id, Hint: source.HoldsText})
 	m.traitsRow(when, from)
-	m.joins = append(m.joins, groupJoin{row: len(m.rows) - 1, group: id, cells: m.rows[len(m.rows)-1].Cells, nulls: own - from})
+	row := &m.rows[len(m.rows)-1]
+	row.JoinsGroup = true
+	row.KnownTraits = own - from
 }
 
 func (m *mapper) traitsRow(when messageTime, from int) {
@@ -110,52 +111,4 @@ func (m *mapper) traitsRow(when messageTime, from int) {
 		r.ID = xxh3.HashString(m.head.messageID) | 1
 	}
 	m.row(r, from)
-}
-
-// groupJoin is a row that puts its contact into a group.
-type groupJoin struct {
-	row   int
-	group string
-	cells []source.Cell
-	nulls int // how many of the first cells clear the traits of an earlier group
-}
-
-// keepTraitsOfGroups leaves it to the shards whether the leading nulls of a group row count. The rows must have their contacts.
-func (b *batch) keepTraitsOfGroups(ctx context.Context, w *source.Writer, src *catalog.Source) error {
-	if !w.ShardsDecideGroups() {
-		return b.trimNullsByArrival(ctx, w, src)
-	}
-	for _, j := range b.joins {
-		row := &b.rows[j.row]
-		row.Cells = j.cells // an earlier attempt may have trimmed them
-		row.JoinsGroup = true
-		row.KnownTraits = j.nulls
-	}
-	return nil
-}
-
-// trimNullsByArrival removes the leading nulls from each group row whose contact is in that group already. It serves until an upgrade is
-// finalized, and is exact only for messages that arrive in order.
-func (b *batch) trimNullsByArrival(ctx context.Context, w *source.Writer, src *catalog.Source) error {
-	if !slices.ContainsFunc(b.joins, func(j groupJoin) bool { return j.nulls > 0 }) {
-		return nil
-	}
-	contacts := make([]string, len(b.joins))
-	for i, j := range b.joins {
-		contacts[i] = b.rows[j.row].Contact
-	}
-	groupOf, err := w.Texts(ctx, src, catalog.GroupID, contacts)
-	if err != nil {
-		return err
-	}
-	for _, j := range b.joins {
-		row := &b.rows[j.row]
-		// Start from all cells, since an earlier attempt may have trimmed them.
-		row.Cells = j.cells
-		if groupOf[row.Contact] == j.group {
-			row.Cells = j.cells[j.nulls:]
-		}
-		groupOf[row.Contact] = j.group
-	}
-	return nil
 }

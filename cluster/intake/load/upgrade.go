@@ -11,14 +11,31 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/cluster/client"
-	"github.com/musterdb/muster/cluster/intake/rowhash"
-	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/print"
 )
 
-// Releases with data formats 7 and 8 recorded event loads under a different key, with a trace and different block hashes. This
-// file resumes such a load by position, because a comparison may be unable to finish it.
+// Releases with data formats 7 and 8 recorded event loads under a different key, with a trace and different block hashes. Such a load
+// cannot resume. Beginning it again could store rows twice, because a comparison does not find all of them again.
+
+// refuseTraced fails if the statement has such a load that was interrupted, and whose checkpoint still holds. own is the statement's
+// record in today's format. Once that is done, a run with AGAIN has settled the matter.
+func (l *loader) refuseTraced(ctx context.Context, own *client.Load) (err error) {
+	if own.Done {
+		return nil
+	}
+	l.cutOff, err = l.findTraced(ctx)
+	if err != nil || l.cutOff == nil {
+		return err
+	}
+	l.restarts, err = l.isCheckpointStale(ctx)
+	if err != nil || l.restarts {
+		return err
+	}
+	return diag.New(diag.Conflict, diag.Span{}, "this COPY was interrupted under data format 7 or 8, and cannot resume: some rows from row %d on may be stored; nothing was changed", l.cutOff.Rows+1).
+		WithHint("load only the missing rows, or delete what it has stored and run it with AGAIN")
+}
 
 // findTraced returns this statement's interrupted load in the old format, or nil.
 func (l *loader) findTraced(ctx context.Context) (*client.Load, error) {
@@ -50,20 +67,4 @@ func (l *loader) sources(name string) []string {
 	}
 	slices.Sort(columns)
 	return slices.Compact(columns)
-}
-
-// tracedHash returns the old format's block hash, which covers the valid rows and their positions. It is 0 if there are none.
-func tracedHash(b *tabular.Batch, rejected []tabular.RowError) uint64 {
-	if len(rejected) == b.Source {
-		return 0
-	}
-	hashes := rowhash.Rows(nil, b)
-	var sum uint64
-	for i, hash := range hashes {
-		sum += rowhash.Pair(uint64(b.First)+uint64(i), hash)
-	}
-	for _, bad := range rejected {
-		sum -= rowhash.Pair(uint64(bad.Row), hashes[bad.Row-b.First])
-	}
-	return sum | 1
 }
