@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/backups"
@@ -22,8 +21,6 @@ type WriteObserver interface {
 	BeforeErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error
 	// CompareConsents finds the noes that a restore would undo.
 	CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error)
-	// Deprecated: contacts no longer adopt the refusals of an address, and nothing calls this.
-	FindAdoptions(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]Adoptions, error)
 	// FollowAddresses finds what the restored addresses mean for the refusals since the backup. It changes nothing.
 	FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]AddressChanges, error)
 }
@@ -48,12 +45,6 @@ func (h host) FollowAddresses(ctx context.Context, restored *schema.Schema, inBa
 		return nil, err
 	}
 	return o.FollowAddresses(ctx, restored, inBackup)
-}
-
-// Adoptions is the result of WriteObserver.FindAdoptions for one channel.
-type Adoptions struct {
-	Undone, Kept []string
-	Retractions  catalog.Protection
 }
 
 // restoreObserver also serves a node that is still starting.

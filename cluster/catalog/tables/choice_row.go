@@ -165,12 +165,6 @@ func RetractionRow(key int64, refusal Choice) Row {
 	return Choices{All: []Choice{refusal}}.Row(key)
 }
 
-// PlainRow returns the row of an address as the data formats before 16 have it.
-func (cs Choices) PlainRow(key int64) Row {
-	deciding := Standing{Address: cs}.Deciding(true)
-	return refusalRow(key, deciding.Refuses(), deciding.Reason, deciding.Time)
-}
-
 func refusalRow(key int64, refused bool, text string, time int64) Row {
 	stands := schema.Value{Kind: schema.KindBool}
 	if refused {

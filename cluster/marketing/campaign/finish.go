@@ -61,10 +61,8 @@ func (w *worker) finish(ctx context.Context) error {
 		next.Counts.FallbackSent = max(p.Campaign.Counts.FallbackSent+followUps[0].I, delivered.FallbackSent)
 		next.Counts.Failed = parked
 		next.Error = failure
-		if p.hasMailLife() {
-			next.HeldBackBy = heldBackBy(triggers, ledgers)
-			next.Ledgers = ledgersToKeep(triggers, ledgers)
-		}
+		next.HeldBackBy = heldBackBy(triggers, ledgers)
+		next.Ledgers = ledgersToKeep(triggers, ledgers)
 	})
 }
 

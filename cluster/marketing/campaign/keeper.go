@@ -231,7 +231,7 @@ func (w *worker) plan(ctx context.Context) error {
 		if len(triggers) == 0 {
 			next.State = catalog.CampaignDone
 			next.EndedAt = p.Options.Clock
-			next.OnlyPlanned = p.hasMailLife()
+			next.OnlyPlanned = true
 		}
 		if most := next.MostRecipients; most != nil && next.Counts.Recipients > *most {
 			ch.Control = catalog.OpPauseTrigger

@@ -57,20 +57,15 @@ func (p *Plan) eventID(plan int) string { return fmt.Sprintf("%d:%s", plan, p.Ca
 // inPlan returns the condition for the events of one of the campaign's plans.
 func (p *Plan) inPlan(plan int) string { return "event_id = " + Text(p.eventID(plan)) }
 
-func (b Base) hasMailLife() bool {
-	return b.Node.Catalog().ClusterVersion() >= catalog.VersionOfMailLife
-}
-
 // WithEventTypes returns a schema that has the event types of the plan and of the mails, sch itself if it is one.
 func (p *Plan) WithEventTypes(sch *schema.Schema) (*schema.Schema, error) {
 	of := func(name string, kind schema.Kind) schema.Property {
 		return schema.Property{Name: name, Type: schema.Type{Kind: kind}}
 	}
 	campaign, variant, trigger := of(names.MailCampaign, schema.KindText), of(names.MailVariant, schema.KindText), of(names.MailTrigger, schema.KindText)
-	planned := []schema.Property{campaign, variant, of("channel", schema.KindText), of("held", schema.KindBool), of("due", schema.KindTimestamp)}
-	if p.hasMailLife() {
-		planned = append(planned, of("duplicate", schema.KindBool), of(catalog.PlannedFor, schema.KindText), of(AddressGroup, schema.KindInt))
-		planned = append(planned, of(MailedAt, schema.KindTimestamp))
+	planned := []schema.Property{
+		campaign, variant, of("channel", schema.KindText), of("held", schema.KindBool), of("due", schema.KindTimestamp),
+		of("duplicate", schema.KindBool), of(catalog.PlannedFor, schema.KindText), of(AddressGroup, schema.KindInt), of(MailedAt, schema.KindTimestamp),
 	}
 	next, err := write.AddSendEvent(sch, PlanEvent, planned)
 	if err == nil {

@@ -37,7 +37,7 @@ func (p *Plan) hasShare() string {
 // BeginClaims gives a campaign that is being sent its claims, and ties it to the tests of which it is the rest.
 func (p *Plan) BeginClaims() {
 	c := p.Campaign
-	if c.Plan > 1 || !p.hasMailLife() || !p.hasReceiver() {
+	if c.Plan > 1 || !p.hasReceiver() {
 		return
 	}
 	c.Claims = catalog.NewClaims(rand.Uint64())

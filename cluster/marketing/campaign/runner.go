@@ -1,7 +1,6 @@
 package campaign
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,7 +63,7 @@ type Stored struct {
 
 // onCampaign calls run with the campaign of a name, and again if it has lost against another change of that campaign.
 func (r Runner) onCampaign(ctx context.Context, stmt ast.Stmt, name ast.Ident, mustExist bool, run func(Stored) error) error {
-	if err := cmp.Or(r.Node.NeedVersion(catalog.VersionOfCampaigns), bind.CheckParameters(stmt, r.Params)); err != nil {
+	if err := bind.CheckParameters(stmt, r.Params); err != nil {
 		return err
 	}
 	for {

@@ -152,7 +152,7 @@ func (r Runner) stop(ctx context.Context, c Stored, cancel bool) (err error) {
 		message = "nothing changed: campaign %s is cancelled"
 	case c.State == catalog.CampaignDone && len(c.Triggers) == 0:
 		message = "nothing changed: campaign %s is done"
-		if cancel && !c.CancelledWhenDone && r.Node.NeedVersion(catalog.VersionOfLateCancels) == nil {
+		if cancel && !c.CancelledWhenDone {
 			ch.Next.CancelledWhenDone = true
 			err = r.Node.ChangeCampaign(ctx, c.View.Schema, ch)
 		}

@@ -111,7 +111,7 @@ func (p *Plan) trigger(kind string) (Trigger, error) {
 	if kind != followUpTrigger {
 		of.EventID = xxh3.HashString(p.eventID(c.Plan))
 		on = p.onPlanned(channel)
-	} else if p.hasMailLife() {
+	} else {
 		of.Reacted = p.duplicateHasReacted()
 	}
 	options := []string{"channel = " + Name(channel), "record = " + Name(p.Record()), "fields = (" + p.fields() + ")", "park_errors = TRUE"}

@@ -6,21 +6,15 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// UpgradeEventTypes adds the properties that the campaigns and flows from before catalog.VersionOfMailLife lack. It runs until ctx ends,
+// UpgradeEventTypes adds the properties that the campaigns and flows from before data format 16 lack. It runs until ctx ends,
 // since a restore or a thaw may bring such a base at any time.
 func (k *Keeper) UpgradeEventTypes(ctx context.Context) {
 	cat := k.Node.Catalog()
-	for cat.ClusterVersion() < catalog.VersionOfMailLife {
-		if wait.For(ctx, checkEvery) != nil {
-			return
-		}
-	}
 	upgraded := map[schema.BaseID]bool{}
 	for backOff := checkEvery; ctx.Err() == nil; {
 		_, changed := cat.OpenCampaigns()

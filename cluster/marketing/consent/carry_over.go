@@ -59,7 +59,7 @@ func (c *carryOver) refusals(row tables.Choices) (copies []tables.Choice) {
 
 // CarryOver gives a declared channel the standing refusals of another, which may have been dropped.
 func (r Record) CarryOver(ctx context.Context, from, to string) error {
-	if err := cmp.Or(r.node.NeedVersion(catalog.VersionOfChoiceHistory), r.node.SyncCatalog(ctx), r.awaitUpgrade(ctx)); err != nil {
+	if err := cmp.Or(r.node.SyncCatalog(ctx), r.awaitUpgrade(ctx)); err != nil {
 		return err
 	}
 	target, err := r.declared(to)

@@ -87,7 +87,7 @@ func (ch *channel) bindTo(sch *schema.Schema) (err error) {
 
 // isIndexed says whether the shards can read single contacts without a query.
 func (ch *channel) isIndexed() bool {
-	return ch.address.IsStored && ch.dropped == nil && ch.hasPersons()
+	return ch.address.IsStored && ch.dropped == nil
 }
 
 // read returns the contact of each of some ids. A nil channel finds none.

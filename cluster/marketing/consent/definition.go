@@ -25,9 +25,6 @@ func (r Record) BeforeDefinition(ctx context.Context, definition *schema.Segment
 	if err := ch.bind(); err != nil {
 		return err
 	}
-	if !r.hasPersons() {
-		return ch.addProviderHistory(ctx)
-	}
 	old, err := ch.predecessor()
 	if err != nil {
 		return err
@@ -164,7 +161,7 @@ func (ch *channel) linkAll(ctx context.Context, link func(*edit, contact)) error
 
 // sharedAddresses returns the sorted keys of the addresses at which one contact's no would block another.
 func (ch *channel) sharedAddresses(ctx context.Context) (shared []int64, _ error) {
-	if !ch.hasPersons() || !ch.hasDeclines() {
+	if !ch.hasDeclines() {
 		return nil, nil
 	}
 	// A key has 63 bits, which leaves the lowest for a no. Buckets by the highest byte grow and are sorted in small pieces.

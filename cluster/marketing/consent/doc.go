@@ -14,5 +14,5 @@
 //     sees the other.
 //   - Nothing without a date lifts a dated refusal, except SUBSCRIBE. A true consent may be a stale row of a file.
 //
-// Before catalog.VersionOfChoices a table has one choice for each address, and no persons. upgrade.go completes it afterwards.
+// A table from before data format 16 has one choice for each address, and no persons. upgrade.go completes it.
 package consent

@@ -89,9 +89,6 @@ func (r Record) Import(ctx context.Context, table string, texts []string) error 
 		}
 		rows[key] = append(rows[key], choices...)
 	}
-	if err := r.node.NeedVersion(catalog.VersionOfChoices); err != nil {
-		return err
-	}
 	if err := cmp.Or(r.open(ctx), r.createTable(ctx, table)); err != nil {
 		return err
 	}
@@ -104,9 +101,6 @@ func (r Record) Import(ctx context.Context, table string, texts []string) error 
 				// A choice from the future would outlast those that really come later. The clocks of two servers may differ a little.
 				c.Time = min(c.Time, e.clock+calendar.Second)
 				c.Recorded = min(c.Recorded, e.clock+calendar.Second)
-				if !e.keepsHistory {
-					c = withoutHistory(c)
-				}
 				e.add(key, c)
 			}
 		}

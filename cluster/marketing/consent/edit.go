@@ -20,16 +20,8 @@ type edit struct {
 	clock       int64
 	// messageTime is when the message at hand was made, or 0. Its consent is later than the values that it has replaced, and no other choice.
 	messageTime int64
-	// bySpelling says that some node may look for a phone number only as it is spelled.
-	bySpelling bool
 	// isUpgrading says that the record may lack what an older release has left: see upgrade.go.
 	isUpgrading bool
-	// keepsHistory says that the cluster has catalog.VersionOfChoiceHistory.
-	keepsHistory bool
-	// keepsIntents says that the cluster has catalog.VersionOfIntents.
-	keepsIntents bool
-	// marksBroughtOptIns says that the cluster has catalog.VersionOfBroughtOptIns.
-	marksBroughtOptIns bool
 
 	hasRow func(key int64) bool // a quick test of stored; only in a dry run
 }
@@ -109,7 +101,7 @@ func (e *edit) liftAtAddresses(person int64, ofPerson tables.Choices, added []ta
 				lifter.Kind = tables.OptIn // it does not show that this address works
 			}
 			isFromElsewhere := lifter.IsOptIn() && lifter.Address != 0 && lifter.Address != refusal.Address
-			if isFromElsewhere && e.marksBroughtOptIns && !e.ownsNamelessRefusals(ofPerson, refusal.Address) {
+			if isFromElsewhere && !e.ownsNamelessRefusals(ofPerson, refusal.Address) {
 				lifter.Stay = 1
 			}
 			e.add(refusal.Address, lifter)
@@ -139,7 +131,7 @@ func (e *edit) record(c tables.Choice, r scalar.Recipient) {
 		c.Medium = r.Address.Medium
 	}
 	e.add(r.Address.Key, c)
-	if e.bySpelling || e.choices(r.Address.Spelled).All != nil {
+	if e.choices(r.Address.Spelled).All != nil {
 		e.add(r.Address.Spelled, c)
 	}
 	// A block waits with the person only until a channel says what their address is.

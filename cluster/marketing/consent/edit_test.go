@@ -71,7 +71,6 @@ func TestASubscriptionLiftsNothingOfAFormerHousemate(t *testing.T) {
 func TestAnIntentBringsNoSubscriptionToItsPerson(t *testing.T) {
 	ann := scalar.RecipientOf("ann", "shared@example.com")
 	e := emptyEdit()
-	e.keepsIntents = true
 	e.intendToLeave(ann.Person, scalar.AddressOf([]byte("former@example.com")))
 	e.add(ann.Address.Key, tables.Choice{Kind: tables.Subscribe, Time: 50})
 	e.link(ann)
@@ -85,7 +84,6 @@ func TestARowForANewContactIntendsNoConsentOfAStoredOne(t *testing.T) {
 	ann := scalar.RecipientOf("ann", "ann@example.com")
 	for _, onlyNew := range []bool{false, true} {
 		e := emptyEdit()
-		e.keepsIntents = true
 		e.record(tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Person: ann.Person, Time: 50}, ann)
 		load := &consentWrite{isLoad: true}
 		load.noteIntents(e, writtenRow{part: &change.Upsert{OnlyNew: onlyNew}}, contact{ann, no}, contact{ann, yes})
@@ -98,7 +96,6 @@ func TestARowForANewContactIntendsNoConsentOfAStoredOne(t *testing.T) {
 func TestAnIntentPostdatesNoRefusalOfAProvider(t *testing.T) {
 	ann := scalar.RecipientOf("ann", "ann@example.com")
 	e := emptyEdit()
-	e.keepsIntents = true
 	e.clock = 1500
 	e.intendToConsent(ann.Person)
 	if got := e.asLatestInSecond(tables.Choice{Kind: tables.Unsubscribe, Time: 1000}, ann); got.Time != 1000 {

@@ -24,11 +24,9 @@ const (
 )
 
 func (e *edit) noteIntent(person int64, c tables.Choice) {
-	if e.keepsIntents {
-		c.Kind = tables.Departure
-		c.Person = person
-		e.add(person, c)
-	}
+	c.Kind = tables.Departure
+	c.Person = person
+	e.add(person, c)
 }
 
 func (e *edit) intendToLeave(person int64, address scalar.Address) {

@@ -113,10 +113,10 @@ func (o Observer) BeforeErasure(ctx context.Context, sch *schema.Schema, ids [][
 	return cmp.Or(o.Node.SyncCatalog(ctx), Of(o.Node, sch).leaveToAddresses(ctx, ids, true))
 }
 
-// channels returns the declared channels, or none while the record has no persons.
+// channels returns the declared channels.
 func (r Record) channels() (all []*channel, _ error) {
 	definitions := r.schema().Channels
-	for i := 0; i < len(definitions) && r.hasPersons(); i++ {
+	for i := range definitions {
 		ch := &channel{Record: r, definition: &definitions[i]}
 		if err := ch.bind(); err != nil {
 			return nil, err

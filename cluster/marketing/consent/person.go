@@ -41,7 +41,7 @@ func (r Record) Merge(ctx context.Context, source, target string, dropped channe
 		return err
 	})
 	// Most sources are visitors, whom nobody could mail if a restore brought them back.
-	if err != nil || !hasAddress || !r.hasPersons() || r.node.Catalog().Backups().Salt == "" {
+	if err != nil || !hasAddress || r.node.Catalog().Backups().Salt == "" {
 		return refusing, err
 	}
 	return refusing, r.edit(ctx, commonTable, func(e *edit) error {
@@ -88,7 +88,7 @@ func (ch *channel) merge(ctx context.Context, e *edit, sourceID, targetID string
 	case isOverruled:
 		c := e.withdrawAs(source.Person, target.Recipient, tables.ReasonMerged)
 		e.record(c, scalar.Recipient{Person: target.Person, Address: source.Address})
-	case source.answer != no, !ch.hasPersons():
+	case source.answer != no:
 	case target.answer == yes: // at a login, the later message has decided
 		if e.recordedAnswer(target.Person, source.Person) == no {
 			e.consentAs(source.Person, target.Person, "")

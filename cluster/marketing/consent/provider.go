@@ -61,7 +61,7 @@ func (r Record) FollowMove(ctx context.Context, src *catalog.Source, stay Stay) 
 
 // CameLater says whether a provider's report repeats a refusal that was recorded before a contact had its address.
 func (r Record) CameLater(report *Report, contact string) bool {
-	if !report.Refuses() || report.IsOfAddress() || !r.hasPersons() || r.needsUpgrade() {
+	if !report.Refuses() || report.IsOfAddress() || r.needsUpgrade() {
 		return false
 	}
 	name := commonTable
@@ -81,7 +81,7 @@ type Lifted struct {
 
 // WhereLifted returns the channels on which something has lifted a source's unsubscribe. Store must have got the report.
 func (r Record) WhereLifted(report *Report) (all []Lifted) {
-	if report.Kind != tables.Unsubscribe || report.Contact == "" || !r.hasPersons() {
+	if report.Kind != tables.Unsubscribe || report.Contact == "" {
 		return nil
 	}
 	channels := r.schema().Channels

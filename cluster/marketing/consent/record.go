@@ -28,10 +28,6 @@ func (r Record) schema() *schema.Schema {
 	return cmp.Or(r.node.Catalog().BaseByID(r.base.Base), r.base)
 }
 
-func (r Record) hasPersons() bool {
-	return r.node.Catalog().ClusterVersion() >= catalog.VersionOfChoices
-}
-
 // tableNames returns the names of the record's tables, the common one first. A table outlasts its channel.
 func tableNames(sch *schema.Schema) (names []string) {
 	for i := range sch.Tables {
@@ -90,24 +86,17 @@ func (r Record) edit(ctx context.Context, name string, apply func(*edit) error) 
 func (r Record) newEdit(name string) *edit {
 	return &edit{
 		name: name, stored: r.table(name), changed: map[int64]tables.Choices{}, clock: r.node.Clock(r.base),
-		bySpelling: !r.hasPersons(), isUpgrading: r.needsUpgrade(),
-		keepsHistory:       r.node.Catalog().ClusterVersion() >= catalog.VersionOfChoiceHistory,
-		keepsIntents:       r.node.Catalog().ClusterVersion() >= catalog.VersionOfIntents,
-		marksBroughtOptIns: r.node.Catalog().ClusterVersion() >= catalog.VersionOfBroughtOptIns,
+		isUpgrading: r.needsUpgrade(),
 	}
 }
 
-// rows returns the changed ones, in a form that all nodes read. They may take several commands. Those of persons, whose keys are negative,
-// come last, because a repetition goes by them to tell whether a choice is recorded.
+// rows returns the changed ones. They may take several commands. Those of persons, whose keys are negative, come last, because a
+// repetition goes by them to tell whether a choice is recorded.
 func (e *edit) rows() (rows []tables.Row) {
 	rows = slices.Clone(e.retractions)
 	for _, key := range slices.Backward(slices.Sorted(maps.Keys(e.changed))) {
-		switch choices := e.changed[key]; {
-		case len(choices.Stored()) == 0: // a retraction has emptied it
-		case !e.bySpelling:
+		if choices := e.changed[key]; len(choices.Stored()) > 0 { // a retraction may have emptied it
 			rows = append(rows, choices.Row(key))
-		case !choices.OfPerson:
-			rows = append(rows, choices.PlainRow(key))
 		}
 	}
 	return rows

@@ -9,11 +9,8 @@ import (
 
 // The time of recording tells a choice from others that say the same, so that it can be taken back alone.
 
-// recordedAt gives a new choice about some recipients its time of recording, if all nodes can read that.
+// recordedAt gives a new choice about some recipients its time of recording.
 func (e *edit) recordedAt(clock int64, c tables.Choice, recipients []scalar.Recipient) tables.Choice {
-	if !e.keepsHistory {
-		return withoutHistory(c)
-	}
 	c.Recorded = clock
 	// It must not pass for one that was taken back, whatever the clocks say.
 	for _, r := range recipients {
@@ -40,12 +37,4 @@ func (e *edit) recordedOnce(report *Report, c tables.Choice, recipients []scalar
 		}
 	}
 	return e.recordedAt(report.arrived, c, recipients)
-}
-
-// withoutHistory returns a choice as it is stored before catalog.VersionOfChoiceHistory.
-func withoutHistory(c tables.Choice) tables.Choice {
-	c.Recorded = 0
-	c.FoldedSince = 0
-	c.IsUndated = false
-	return c
 }

@@ -161,8 +161,7 @@ func (r Record) addReports(ctx context.Context, e *edit, all []Report, fates add
 			report.isForFormerAddress = own.Key != 0 && own.Key != report.At.Key
 			rest = rest[1:]
 		}
-		// Without an index, only a statement is worth a scan of the base.
-		if (report.isForHolders() || report.isOfErased) && (report.Origin == "" || !e.bySpelling) {
+		if report.isForHolders() || report.isOfErased {
 			keys = append(keys, report.At.Key)
 		}
 	}
@@ -338,7 +337,7 @@ func (e *edit) addReport(report *Report, holders []contact) {
 	if c.Refuses() && lifted && lifter.Kind == tables.Subscribe {
 		if !report.isForFormerAddress {
 			// The address keeps it, in case that SUBSCRIBE is taken back.
-			if e.keepsHistory && lifter.Person == 0 {
+			if lifter.Person == 0 {
 				c.Person = 0
 				e.record(c, scalar.Recipient{Address: report.At})
 			}

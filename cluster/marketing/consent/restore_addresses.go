@@ -27,11 +27,6 @@ func (o Observer) FollowAddresses(ctx context.Context, restored *schema.Schema, 
 	return all, err
 }
 
-// FindAdoptions implements a deprecated method of node.WriteObserver.
-func (Observer) FindAdoptions(context.Context, *schema.Schema, func(string) *tables.Table) ([]node.Adoptions, error) {
-	return nil, nil
-}
-
 func (ch *channel) followAddresses(ctx context.Context, inBackup *tables.Table) (changes node.AddressChanges, _ error) {
 	e := ch.newEdit(ch.definition.Name)
 	var movers, returned []scalar.Recipient

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
@@ -35,8 +34,8 @@ type tableUndo struct {
 
 // PrepareUndo returns when the record can take choices back.
 func (r Record) PrepareUndo(ctx context.Context) error {
-	if err := r.node.NeedVersion(catalog.VersionOfChoiceHistory); err != nil || tableNames(r.base) == nil {
-		return err
+	if tableNames(r.base) == nil {
+		return nil
 	}
 	return r.awaitUpgrade(ctx)
 }

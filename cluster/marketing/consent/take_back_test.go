@@ -44,18 +44,8 @@ func TestAnInheritedOptOutIsTakenBackWithoutItsOriginal(t *testing.T) {
 	}
 }
 
-func TestOlderNodesGetNoTimeOfRecording(t *testing.T) {
-	e := editOfEmptyTable()
-	address := scalar.AddressOf([]byte("a@example.com"))
-	e.addReport(&Report{Choice: tables.Choice{Kind: tables.Unsubscribe, IsUndated: true}, IsLatest: true, At: address, arrived: e.clock}, nil)
-	if got := e.choices(address.Key).All[0]; got != (tables.Choice{Kind: tables.Unsubscribe, Time: e.clock}) {
-		t.Errorf("the choice is %+v", got)
-	}
-}
-
 func TestAChoiceCanBeMadeAgainWhileTheClockStands(t *testing.T) {
 	e := editOfEmptyTable()
-	e.keepsHistory = true
 	report := Report{Choice: tables.Choice{Kind: tables.Unsubscribe}, IsLatest: true, At: scalar.AddressOf([]byte("a@example.com"))}
 	e.addReport(&report, nil)
 	e.add(report.At.Key, e.choices(report.At.Key).All[0].Tombstone())
@@ -67,7 +57,6 @@ func TestAChoiceCanBeMadeAgainWhileTheClockStands(t *testing.T) {
 
 func TestANightlyFileWithDatesStopsWriting(t *testing.T) {
 	e := editOfEmptyTable()
-	e.keepsHistory = true
 	report := Report{Choice: tables.Choice{Kind: tables.Unsubscribe, Time: 1}, IsStatement: true, At: scalar.AddressOf([]byte("a@example.com"))}
 	for night := range int64(10) {
 		report.arrived = 1 + night

@@ -27,7 +27,7 @@ import (
 //
 // A base without channels is upgraded by its first choice instead. A new base takes that way too.
 
-func (r Record) needsUpgrade() bool { return r.hasPersons() && !r.table(commonTable).IsUpgraded() }
+func (r Record) needsUpgrade() bool { return !r.table(commonTable).IsUpgraded() }
 
 // isUpgradedByLeader says whether UpgradeAll has work in the base.
 func (r Record) isUpgradedByLeader() bool {
@@ -51,7 +51,7 @@ func (r Record) open(ctx context.Context) error {
 	return r.markUpgraded(ctx)
 }
 
-// awaitUpgrade returns when the record is complete, or the cluster's version does not allow that yet.
+// awaitUpgrade returns when the record is complete.
 func (r Record) awaitUpgrade(ctx context.Context) error {
 	const pollEvery = 50 * time.Millisecond
 	for r.isUpgradedByLeader() {
@@ -215,8 +215,8 @@ func (r Record) markUpgraded(ctx context.Context) error {
 	})
 }
 
-// UpgradeAll upgrades the bases with channels as soon as the cluster's version allows it. It runs until ctx ends, because an older base
-// may be thawed or restored at any time, and its mails wait for this.
+// UpgradeAll upgrades the bases with channels. It runs until ctx ends, because an older base may be thawed or restored at any time, and
+// its mails wait for this.
 func UpgradeAll(ctx context.Context, n *node.Node, log *slog.Logger) {
 	const firstPause, longestPause = time.Second, time.Minute
 	// Listing thousands of bases every second would keep an idle server busy, so this waits for a change of the catalog.
@@ -225,7 +225,7 @@ func UpgradeAll(ctx context.Context, n *node.Node, log *slog.Logger) {
 	for pause := firstPause; ; {
 		var failure error
 		revision := n.Catalog().Revision()
-		if (!isComplete || revision != checked) && n.Catalog().ClusterVersion() >= catalog.VersionOfChoices {
+		if !isComplete || revision != checked {
 			failure = upgradeActiveBases(ctx, n, log)
 			isComplete = failure == nil
 			checked = revision

@@ -174,15 +174,3 @@ func (r Record) shareBlocks(ctx context.Context, table string, h *history) error
 	}
 	return r.editKeys(ctx, commonTable, keys, func(e *edit, key int64) { e.add(key, blocksIn(r.table(table).Choices(key))...) })
 }
-
-// addProviderHistory gives a new channel what providers have reported before it, while no common table has that.
-func (ch *channel) addProviderHistory(ctx context.Context) error {
-	h, err := ch.readHistory(ctx, "TRUE", nil)
-	if err != nil {
-		return err
-	}
-	return ch.editContacts(ctx, func(e *edit, c contact) {
-		h.addTo(e, c, true)
-		e.linkStored(c)
-	})
-}

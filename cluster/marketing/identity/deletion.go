@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -128,13 +127,10 @@ func (f *Forgotten) unusedAliases() (ids []string) {
 	return distinct(ids)
 }
 
-// store writes rows for a deletion, if the version of the cluster allows.
+// store writes rows for a deletion.
 func (r Registry) store(ctx context.Context, system *schema.Schema, rows []row) error {
-	if !catalog.HasIdentities(system) {
-		return nil
-	}
 	for page := range slices.Chunk(rows, idsPerScan) {
-		if err := r.write(ctx, system, node.Batch{Critical: true}, upsertOf(system, page...)); err != nil {
+		if err := r.write(ctx, system, node.Batch{Critical: true}, upsertOf(page...)); err != nil {
 			return err
 		}
 	}

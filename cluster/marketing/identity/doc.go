@@ -18,5 +18,5 @@
 //   - An erasure removes the aliases last, so it can be repeated after any failure. Only keyed hashes remain: tombstones, suppressions and the
 //     ledger of backups.
 //
-// Before catalog.VersionOfIdentity there are no keys and no retired aliases, and only bases with sources record their merges.
+// A system base from before data format 14 has no keys and no retired aliases. The first write adds their attributes.
 package identity

@@ -1,11 +1,9 @@
 package identity
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 )
 
@@ -21,9 +19,6 @@ func (r Registry) Erase(ctx context.Context, f Forgotten, existed bool) error {
 	unnamed := existed && len(f.aliases.rows) == 0 && !f.wereAliases && !r.node.Catalog().HadSource(r.base.Base)
 	if f.system == nil || unnamed {
 		return r.node.ErasePerson(ctx, r.base, person)
-	}
-	if !catalog.HasIdentities(f.system) { // the catalog's leader may be an older program, which erases one base at a time
-		return cmp.Or(r.node.EraseNow(ctx, r.base, person.IDs), r.node.EraseNow(ctx, f.system, person.IDs))
 	}
 	// The retired rows of other people go too, if they have one of these ids: an id that is erased needs no trace.
 	retired, err := r.idsWhere(ctx, f.system, ids, "owner", "alias")

@@ -46,7 +46,7 @@ func (r Registry) Pasts(ctx context.Context, ids []string) (map[string]Past, err
 
 // RecentPasts is Pasts for a write under a horizon from node.RecentHorizon. It asks no leader about ids without a trace.
 func (r Registry) RecentPasts(ctx context.Context, h node.Horizon, ids *change.Strings) (map[string]Past, error) {
-	if !r.Complete() || !node.MayHavePasts(r.node, r.base, h) {
+	if !node.MayHavePasts(r.node, r.base, h) {
 		return nil, nil
 	}
 	traced := node.IDsWithTraces(r.node, r.base, h, ids)
@@ -139,7 +139,7 @@ func (r Registry) ExtendMerges(ctx context.Context, lastEvents map[string]int64)
 	}
 	part.Cols = values.Columns()
 	system, err := r.writableSystemBase(ctx)
-	if err != nil || system == nil {
+	if err != nil {
 		return err
 	}
 	return r.write(ctx, system, node.Batch{}, part)

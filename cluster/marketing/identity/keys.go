@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -74,9 +73,6 @@ const (
 // its entry, and returns the entry that it wants; one without an owner is not stored. It is called again until it changes nothing, so it
 // must be idempotent and must yield to the entries that other requests rightly prefer. A key may occur several times.
 func (r Registry) Update(ctx context.Context, keys []Key, next func(i int, stored Entry) Entry) ([]Entry, error) {
-	if err := r.node.NeedVersion(catalog.VersionOfIdentity); err != nil {
-		return nil, err
-	}
 	system, err := r.writableSystemBase(ctx)
 	if err != nil {
 		return nil, err
@@ -134,7 +130,7 @@ func (r Registry) swap(ctx context.Context, system *schema.Schema, rows []row, h
 				parts = append(parts, deletion)
 			}
 		}
-		insertion := upsertOf(system, rows[:count]...)
+		insertion := upsertOf(rows[:count]...)
 		insertion.OnlyNew = true
 		err := r.write(ctx, system, node.Batch{Whole: true}, append(parts, insertion)...)
 		if known, _ := errors.AsType[*diag.Error](err); err != nil && (known == nil || known.Code != diag.Conflict) {

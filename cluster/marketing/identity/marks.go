@@ -9,7 +9,6 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -17,16 +16,8 @@ import (
 
 // What a load must know of the merges that run beside it.
 
-// KnowsMarks says whether the version of the cluster has marks and horizons.
-func (r Registry) KnowsMarks() bool {
-	return r.node.Catalog().ClusterVersion() >= catalog.VersionOfHorizons
-}
-
 // Mark leaves a mark on an id, and changes nothing else.
 func (r Registry) Mark(ctx context.Context, id string, mark change.Mark) error {
-	if !r.KnowsMarks() {
-		return nil
-	}
 	part := &change.Upsert{Existing: true}
 	part.IDs.AppendString(id)
 	_, err := r.node.Write(ctx, r.base, &change.Change{Parts: []change.Part{part}}, node.Batch{Leaves: mark, Critical: true})

@@ -65,7 +65,7 @@ func earlierID(id string, mergedAt int64) string {
 // RecordMerge records that a contact is merged now. It must be called when the target has all of it, before it is deleted.
 func (r Registry) RecordMerge(ctx context.Context, from string, m Merge) error {
 	system, err := r.writableSystemBase(ctx)
-	if err != nil || system == nil || isReserved(from) {
+	if err != nil || isReserved(from) {
 		return err
 	}
 	if IsAnonymous(from) {
@@ -82,17 +82,17 @@ func (r Registry) RecordMerge(ctx context.Context, from string, m Merge) error {
 		m.absorb(before)
 		m.LastEvent = max(m.LastEvent, before.LastEvent)
 		m.Earlier = before.Earlier
-	case before.Into != "" && catalog.HasIdentities(system):
+	case before.Into != "":
 		// The id was somebody else's before. Their old rows and their erasure must still find them.
 		m.Earlier = before.At
 		m.At = max(m.At, before.At+1)
 		earlier := before.row(earlierID(from, before.At))
 		earlier.alias = from
-		if err := r.write(ctx, system, node.Batch{}, upsertOf(system, earlier)); err != nil {
+		if err := r.write(ctx, system, node.Batch{}, upsertOf(earlier)); err != nil {
 			return err
 		}
 	}
-	return r.write(ctx, system, node.Batch{}, upsertOf(system, m.row(from)))
+	return r.write(ctx, system, node.Batch{}, upsertOf(m.row(from)))
 }
 
 // RecordMissing is RecordMerge for a source that does not exist. That matters only if its first messages may still be on their way. A

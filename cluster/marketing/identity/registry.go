@@ -23,11 +23,6 @@ type Registry struct {
 // Of returns the registry of a base.
 func Of(n *node.Node, base *schema.Schema) Registry { return Registry{n, base} }
 
-// Complete says whether the version of the cluster allows the whole record. Until then, keys have no owners and cannot be written.
-func (r Registry) Complete() bool {
-	return r.node.Catalog().ClusterVersion() >= catalog.VersionOfIdentity
-}
-
 // systemBase returns the system base, or nil if there is none.
 func (r Registry) systemBase(ctx context.Context) (*schema.Schema, error) {
 	cat := r.node.Catalog()
@@ -39,10 +34,10 @@ func (r Registry) systemBase(ctx context.Context) (*schema.Schema, error) {
 	return cat.Annex(r.base.Base), err
 }
 
-// writableSystemBase is systemBase, which it creates or extends as far as the version of the cluster allows.
+// writableSystemBase is systemBase, which it creates or extends if need be.
 func (r Registry) writableSystemBase(ctx context.Context) (*schema.Schema, error) {
 	system := r.node.Catalog().Annex(r.base.Base)
-	if catalog.HasIdentities(system) || !r.Complete() {
+	if catalog.HasIdentities(system) {
 		return system, nil
 	}
 	return r.node.AddIdentities(ctx, r.base)
@@ -151,8 +146,8 @@ func putText(values *change.Rows, attr schema.AttrID, text string) {
 	values.Put(uint32(attr), textType, change.OpSet, textValue(text))
 }
 
-// upsertOf returns the part that stores some rows whole.
-func upsertOf(system *schema.Schema, rows ...row) *change.Upsert {
+// upsertOf returns the part that stores some rows whole, in a system base from writableSystemBase.
+func upsertOf(rows ...row) *change.Upsert {
 	part := &change.Upsert{}
 	var values change.Rows
 	for _, a := range rows {
@@ -162,10 +157,8 @@ func upsertOf(system *schema.Schema, rows ...row) *change.Upsert {
 		putText(&values, catalog.AnnexHeir, a.mergeTarget)
 		putText(&values, catalog.AnnexFormer, a.former)
 		values.Put(uint32(catalog.AnnexLinked), instantType, change.OpSet, schema.Value{Kind: schema.KindTimestamp, I: a.linked})
-		if catalog.HasIdentities(system) {
-			putText(&values, catalog.AnnexAlias, a.alias)
-			putText(&values, catalog.AnnexDetail, a.detail)
-		}
+		putText(&values, catalog.AnnexAlias, a.alias)
+		putText(&values, catalog.AnnexDetail, a.detail)
 	}
 	part.Cols = values.Columns()
 	return part

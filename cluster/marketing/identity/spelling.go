@@ -148,9 +148,6 @@ func (r Registry) SpellingsToRemove(ctx context.Context, ids []string) (spelling
 		}
 		spellings = append(spellings, spelling)
 	}
-	if !r.node.KnowsOrder() {
-		return spellings, spared, nil
-	}
 	return spellings, spared, r.deleteContacts(ctx, toRecord, change.ExpiringTombstone, nil)
 }
 

@@ -56,7 +56,6 @@ func (m *merger) copyProfile(ctx context.Context, source *eval.Contact) error {
 // copyEvents copies the source's events that are not known to have reached the target, and withdraws the copies of those that it has lost.
 func (m *merger) copyEvents(ctx context.Context, newestFirst []eval.ContactEvent) error {
 	slices.Reverse(newestFirst)
-	m.followsValues = m.identities.KnowsMarks()
 	todo, err := m.reconcile(ctx, newestFirst)
 	if err != nil {
 		return err
@@ -138,7 +137,7 @@ func (m *merger) identityOf(e *eval.ContactEvent) eventIdentity {
 		return eventIdentity{event: e.Event, serial: e.Serial}
 	}
 	typ, _ := m.sch.EventByID(e.Event)
-	if e.ID != 0 && typ.HasID && m.identities.Complete() {
+	if e.ID != 0 && typ.HasID {
 		return eventIdentity{event: e.Event, id: e.ID}
 	}
 	return eventIdentity{}

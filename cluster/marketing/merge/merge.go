@@ -88,7 +88,6 @@ type merger struct {
 	source, target string
 	newestWins     bool
 	journal        catalog.Merge
-	followsValues  bool   // all nodes know the fingerprints that have the values of events
 	resumes        uint64 // the ID of the only journal that the call may work on, or 0
 	result         Result
 }
@@ -223,7 +222,7 @@ func (m *merger) openJournal(ctx context.Context) (catalog.Merge, error) {
 		return m.abandonedJournal(ctx)
 	}
 	begin := &catalog.MergeChange{Source: m.key(m.source), Target: m.key(m.target), ID: rand.Uint64()}
-	begin.Resumable = !m.newestWins && m.identities.KnowsMarks()
+	begin.Resumable = !m.newestWins
 	return m.store.ChangeMerge(ctx, m.sch.Base, catalog.OpBeginMerge, begin)
 }
 

@@ -49,9 +49,6 @@ func (m *merger) fingerprints(c *eval.Contact) map[slot]uint64 {
 
 // noteCopies enters in the journal what this pass will give the target, and returns the target's slots that have outdated copies.
 func (m *merger) noteCopies(ctx context.Context, source, target *eval.Contact) (outdated map[slot]bool, _ error) {
-	if !m.identities.Complete() {
-		return nil, nil
-	}
 	isCopy := setOf(m.journal.Copies)
 	ofSource := m.fingerprints(source)
 	ofTarget := m.fingerprints(target)

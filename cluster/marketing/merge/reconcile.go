@@ -72,7 +72,7 @@ func (m *merger) reconcile(ctx context.Context, events []eval.ContactEvent) (tod
 	}
 	rounds := make([]int, len(events))
 	unmatched := match(valid, rounds, 0, func(i int) uint64 { return m.fingerprint(&events[i]) })
-	if m.followsValues && len(unmatched)+len(withdrawn) > 0 {
+	if len(unmatched)+len(withdrawn) > 0 {
 		unmatched, todo.outdated, err = m.classify(ctx, unmatched, withdrawn, events)
 		if err != nil {
 			return todo, err
@@ -200,13 +200,10 @@ const valueBits = 1<<32 - 1
 // fingerprint stands for an event in the journal. It changes with each correction.
 func (m *merger) fingerprint(e *eval.ContactEvent) uint64 {
 	plain := plainFingerprint(e)
-	switch identity := m.identityOf(e); {
-	case identity != eventIdentity{}:
+	if identity := m.identityOf(e); identity != (eventIdentity{}) {
 		return hashValues(plain^identity.serial^identity.id, e.Props...)
-	case m.followsValues:
-		return plain&^valueBits | hashValues(plain, e.Props...)&valueBits
 	}
-	return plain
+	return plain&^valueBits | hashValues(plain, e.Props...)&valueBits
 }
 
 // plainFingerprint is made of an event's type and time. Events with the same one keep their order of arrival, which tells them apart.
