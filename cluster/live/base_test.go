@@ -307,7 +307,7 @@ func (b *base) source(sch *schema.Schema) *live.Source {
 		return boundary.Find(b.t.Context(), population.Base{Pool: b.pool, Schema: sch, Views: views, History: nobody, Budget: answer.DefaultBudget}, q)
 	}
 	return &live.Source{
-		Schema: sch, Tables: b.tables(sch), Clock: b.now, Derivation: b.derivation, PatchesTables: b.derivation == live.NewestDerivation,
+		Schema: sch, Tables: b.tables(sch), Clock: b.now, Derivation: b.derivation,
 		Find: find, Failed: func(_ *schema.Segment, err error) error { return unlessOverflow(err) },
 	}
 }

@@ -31,7 +31,7 @@ const (
 	opSeed         = 9  // see Seed
 	opEnd          = 10 // the id of an operation (8 bytes)
 	opBranch       = 11 // nothing follows: the group was restored from a backup
-	// From catalog.VersionOfRestores on:
+
 	opImport = 12 // as opLastPiece, for a step of an import (import.go)
 )
 

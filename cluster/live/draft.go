@@ -37,8 +37,6 @@ type Source struct {
 	Clock  int64
 	// Derivation is the newest that all programs of the cluster know. 0 counts as the first.
 	Derivation int
-	// PatchesTables says that the cluster is at catalog.VersionOfSharedTables. Before, only refusals travel as patches.
-	PatchesTables bool
 	// Find computes the current boundaries of a plan's relatives: its terms that depend on other contacts, such as ranks.
 	Find func(*plan.Query) ([]byte, error)
 	// Lost says whether some of the history that a query needs may no longer be kept. nil: all is.
@@ -142,7 +140,7 @@ func collect(src *Source, older items, derivation int) (all items, err error) {
 	}
 	for _, t := range sch.Tables {
 		if k := (key{tableKind, uint32(t.ID)}); usedTables[t.ID] {
-			all[k], err = tableItem(t, src.Tables.Table(t.ID), older[k], src.PatchesTables || t.Refusals && !src.Tables.OnlyAddressesRefuse())
+			all[k], err = tableItem(t, src.Tables.Table(t.ID), older[k])
 			if err != nil {
 				return nil, err
 			}

@@ -100,7 +100,7 @@ func itemOf(of kind, value any, older *item) (*item, error) {
 }
 
 // tableItem is itemOf for a table, whose rows are shared with the catalog.
-func tableItem(t schema.Table, rows *tables.Table, older *item, patched bool) (*item, error) {
+func tableItem(t schema.Table, rows *tables.Table, older *item) (*item, error) {
 	// No stored condition reads the key as a column, so its type must not make a live segment look redefined.
 	t.KeyKind = schema.KindNull
 	// Nor must the way in which files are read.
@@ -110,23 +110,12 @@ func tableItem(t schema.Table, rows *tables.Table, older *item, patched bool) (*
 		t.Columns[i].Form = schema.Form{}
 	}
 	var encoded bytes.Buffer
-	if patched {
-		encoded.WriteByte(patchMark)
-	}
+	encoded.WriteByte(patchMark)
 	if err := json.NewEncoder(&encoded).Encode(t); err != nil {
 		return nil, err
 	}
 	if older != nil && older.rows.Version() == rows.Version() && bytes.HasPrefix(older.bytes, encoded.Bytes()) {
 		return older, nil
 	}
-	if patched {
-		return patchBase(encoded.Bytes(), &t, older).withRows(rows), nil
-	}
-	if _, err := rows.WriteTo(&encoded); err != nil {
-		return nil, err
-	}
-	it := newItem(encoded.Bytes())
-	it.table = &t
-	it.rows = rows
-	return it, nil
+	return patchBase(encoded.Bytes(), &t, older).withRows(rows), nil
 }

@@ -175,7 +175,7 @@ func inheritedValues(view *storage.View, mail *guard.Mail) map[string]schema.Val
 	if mail.Values != "" {
 		return eventref.DecodeValues(mail.Values)
 	}
-	// An attempt from before catalog.VersionOfIdentity has no values.
+	// An attempt from before data format 14 has no values.
 	event, _ := mail.Segment.Event()
 	ev, ok := view.Schema().EventByID(event)
 	if !ok {

@@ -26,7 +26,7 @@ func (m Moved) Add(other Moved) {
 // OperationBytes is the length of an operation: its id (8 bytes), its transition.Origin, and a byte of flags.
 const OperationBytes = 10
 
-// The flags of an operation. Only a base with event feeds gets flagHistory, since older programs take every flag for flagEnds.
+// The flags of an operation. Only a base with event feeds gets flagHistory.
 const (
 	flagEnds = 1 << iota
 	flagHistory

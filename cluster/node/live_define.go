@@ -182,7 +182,7 @@ func (ls *liveSegments) definitionsOf(ctx context.Context, sch *schema.Schema) (
 func (ls *liveSegments) liveSource(ctx context.Context, sch *schema.Schema) *live.Source {
 	n := ls.node
 	return &live.Source{
-		Schema: sch, Tables: n.Tables(sch), Clock: n.Clock(sch), Derivation: ls.derivation(), PatchesTables: ls.patchesTables(),
+		Schema: sch, Tables: n.Tables(sch), Clock: n.Clock(sch), Derivation: ls.derivation(),
 		Find:   func(q *plan.Query) ([]byte, error) { return n.findBoundaries(ctx, q, sch) },
 		Failed: func(_ *schema.Segment, err error) error { return err },
 		Lost: func(x *plan.History) bool {
@@ -347,12 +347,7 @@ func (ls *liveSegments) draft(ctx context.Context, b *liveBase, sch *schema.Sche
 
 // isCurrent says whether definitions are up to date with all that can change without a new schema.
 func (ls *liveSegments) isCurrent(d *live.Definitions, sch *schema.Schema) bool {
-	return d.Follows(ls.node.Tables(sch)) && d.Derivation() == d.NextDerivation(ls.derivation()) &&
-		(!ls.patchesTables() || !d.HasWholeTables())
-}
-
-func (ls *liveSegments) patchesTables() bool {
-	return ls.node.cat.ClusterVersion() >= catalog.VersionOfSharedTables
+	return d.Follows(ls.node.Tables(sch)) && d.Derivation() == d.NextDerivation(ls.derivation()) && !d.HasWholeTables()
 }
 
 // catalogRows is live.Cache.CatalogRows.

@@ -110,7 +110,7 @@ func (s *claimSets) absorb(other claimSets) {
 	}
 }
 
-// encode writes nothing if there are no sets, so older programs read such an image.
+// encode writes nothing if there are no sets, as in the images of the data formats that had none.
 func (s *claimSets) encode(e *section.Encoder) {
 	for _, set := range slices.Sorted(maps.Keys(*s)) {
 		e.Fixed64(set)

@@ -91,18 +91,6 @@ func (c applier) open(s *Step) {
 	}
 }
 
-// upgrade brings a queue under Settings.Identity.
-func (c applier) upgrade(q *queue) {
-	q.Identity = true
-	q.fired = q.accountedFor()
-	q.restoredAt = c.shard.RestoredBy()
-	for _, it := range slices.SortedFunc(q.all, byArrival) {
-		q.idBytes -= int64(len(it.Event))
-		c.migrate(q, &it.Transition)
-		q.idBytes += int64(len(it.Event))
-	}
-}
-
 // retain sets for how long mails are kept. Expired ones are dropped lazily, so which of them are left is chance. They go before a
 // longer retention could make them count again, which treats all contacts alike.
 func (c applier) retain(q *queue, m *mails, retention int64) {

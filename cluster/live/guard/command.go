@@ -71,7 +71,7 @@ func Inherit(id string, past Past) []byte {
 	return e.B
 }
 
-// InheritEvents returns the command that has some events wait for the target of a merge. It needs catalog.VersionOfEventTriggers.
+// InheritEvents returns the command that has some events wait for the target of a merge.
 func InheritEvents(id string, trigger uint64, events []Transition) []byte {
 	e := begin(kindInheritEvents)
 	e.Bytes([]byte(id))
@@ -80,7 +80,7 @@ func InheritEvents(id string, trigger uint64, events []Transition) []byte {
 	return e.B
 }
 
-// InheritTransition is InheritEvents for a segment. It needs catalog.VersionOfMailLife.
+// InheritTransition is InheritEvents for a segment.
 func InheritTransition(id string, trigger uint64, t *Transition, target TargetState) []byte {
 	e := begin(kindInheritTransition)
 	e.Bytes([]byte(id))
@@ -91,8 +91,7 @@ func InheritTransition(id string, trigger uint64, t *Transition, target TargetSt
 	return e.B
 }
 
-// Finish returns the command that marks a member as past the last step of a flow, unless the shard knows better. It needs
-// catalog.VersionOfMailLife.
+// Finish returns the command that marks a member as past the last step of a flow, unless the shard knows better.
 func Finish(id string, trigger uint64) []byte {
 	e := begin(kindFinish)
 	e.Bytes([]byte(id))
@@ -138,7 +137,7 @@ func (s *Step) Encode() []byte {
 	e.Uint(s.Page)
 	encodeKeys(e, s.Retry)
 	e.Uint(uint64(s.Take))
-	// Without the last six parts, the bytes are those that older programs read.
+	// Without the last six parts, the bytes are those of the oldest logs.
 	hasVerdicts := len(s.Verdicts) > 0 || !s.Addresses.isEmpty()
 	hasBarred := len(s.Barred) > 0 || hasVerdicts
 	ofEvents := s.Early || len(s.Unmet)+len(s.Missing)+len(s.Values) > 0 || hasBarred

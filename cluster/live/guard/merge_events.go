@@ -142,7 +142,7 @@ func (l *Ledger) Leaving(d *Departure, row uint32) (events []Transition, incompl
 }
 
 // markRetired makes a row's transitions so far those of a deleted contact. It keeps them waiting only if some trigger follows merges,
-// since older programs know no such mark.
+// since the logs from before that rule must replay without such a mark.
 func (c applier) markRetired(row uint32) {
 	marks := []uint64{c.shard.NextNumber()}
 	for _, q := range c.queues {

@@ -27,7 +27,7 @@ const (
 	Cap
 	Resumed // RESUME has set another position, or skips it
 
-	// Reasons is the length of Summary.ByReason, which older nodes decode, so it cannot grow. Summary.All has the later reasons too.
+	// Reasons is the length of Summary.ByReason, which the nodes of 0.3.0 decode, so it cannot grow. Summary.All has the later reasons too.
 	Reasons
 	Condition = Reasons     // that of a trigger on events does not hold
 	Failed    = Reasons + 1 // its delay, its zone or its cap cannot be computed

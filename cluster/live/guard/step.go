@@ -15,7 +15,7 @@ const (
 	Accepted  Outcome = iota
 	Refused           // the receiver has certainly not taken them
 	Uncertain         // there was no answer
-	Withdrawn         // no request can be made of them, and none will be; it needs catalog.VersionOfAlterTrigger
+	Withdrawn         // no request can be made of them, and none will be
 )
 
 // Step is what the sender of a trigger tells a ledger and asks of it. The parts take effect in the order of the fields. A step counts
@@ -44,13 +44,12 @@ type Step struct {
 	// Early says that the arrivals are some of the events that lie ahead of the sender's position, and will come again.
 	Early bool
 
-	// Overtaken are offered transitions whose contacts have a later one that the sender has not read yet. It needs
-	// catalog.VersionOfLookAhead.
+	// Overtaken are offered transitions whose contacts have a later one that the sender has not read yet.
 	Overtaken []Key
 
 	// Unmet and Missing are nominated events for which the condition does not hold, and which are no longer stored.
 	Unmet, Missing []Key
-	// Barred are offers that the last check before their request has stopped. It needs catalog.VersionOfChannels.
+	// Barred are offers that the last check before their request has stopped.
 	Barred []Barred
 
 	// Retry are offered again if the rules still let them go. Take asks for up to so many others.
@@ -62,7 +61,7 @@ type Step struct {
 	// Verdicts are those of Retry whose recipients the sender's check has barred. The ledger's own reasons come first. Without
 	// Settings.ChecksFirst they judge only what SKIP BEFORE gives up, and need Settings.ChecksSkipped.
 	Verdicts []Barred
-	// Addresses needs catalog.VersionOfMailLife.
+	// Addresses has what the step claims and releases of a campaign's addresses.
 	Addresses Addresses
 }
 
@@ -82,31 +81,32 @@ type Opening struct {
 	Settings
 }
 
-// Settings are what a ledger knows of a trigger's definition.
+// Settings are what a ledger knows of a trigger's definition. SpelledZones, EvenExpiry, Identity, ChecksFirst and FollowsMerges also
+// select rules: a sender sets each wherever it applies, and the log entries of older releases lack them and replay by their old rules.
 type Settings struct {
 	Rules        Rules            `json:"rules"`
 	Segment      schema.SegmentID `json:"segment"`
 	OmitsEntered bool             `json:"omits_entered,omitempty"`
 	OmitsLeft    bool             `json:"omits_left,omitempty"`
-	// SpelledZones has contacts' zones read by calendar.FindSpelled. All replicas must decide alike, so it waits for their upgrade.
+	// SpelledZones has contacts' zones read by calendar.FindSpelled.
 	SpelledZones bool `json:"spelled_zones,omitempty"`
 	// Epoch changes when RESUME sets another position. What waits is then given up.
 	Epoch uint64 `json:"epoch,omitempty"`
 	// Skip is catalog.Trigger.Skip.
 	Skip guardrules.Skip `json:"skip,omitzero"`
-	// SkipEnd is that of this shard. Like EvenExpiry it needs catalog.VersionOfAlterTrigger.
+	// SkipEnd is that of this shard.
 	SkipEnd guardrules.SkipEnd `json:"skip_end,omitempty"`
 	// EvenExpiry has all expired mails forgotten before they are to be kept for longer. Otherwise some would count again.
 	EvenExpiry bool `json:"even_expiry,omitempty"`
 	// Name is the trigger's, if it records its mails.
 	Name string `json:"name,omitempty"`
-	// Identity has the ledger follow the rules of catalog.VersionOfIdentity. It is never taken back.
+	// Identity has the ledger follow the rules of data format 14. It is never taken back.
 	Identity bool `json:"identity,omitempty"`
-	// ChecksSkipped says that the sender checks recipients, and that there is a Skip. It needs catalog.VersionOfChannels.
+	// ChecksSkipped says that the sender checks recipients, and that there is a Skip.
 	ChecksSkipped bool `json:"checks_skipped,omitempty"`
-	// ChecksFirst says that the sender checks recipients before each offer. It needs catalog.VersionOfMailLife.
+	// ChecksFirst says that the sender checks recipients before each offer.
 	ChecksFirst bool `json:"checks_first,omitempty"`
-	// FollowsMerges lets the transitions of a segment go to the target of a merge. It needs catalog.VersionOfMailLife.
+	// FollowsMerges lets the transitions of a segment go to the target of a merge.
 	FollowsMerges bool `json:"follows_merges,omitempty"`
 	// Campaign is zero for other triggers.
 	Campaign CampaignSettings `json:"campaign,omitzero"`

@@ -16,7 +16,7 @@ import (
 //   - An item without a row, whose attempt a merge has recorded. Its contact seems mailed, and only this says that it is still due. It
 //     stays until the receiver accepts its key.
 
-// CampaignSettings are those of a trigger on the plan of a campaign. They need catalog.VersionOfUnanswered.
+// CampaignSettings are those of a trigger on the plan of a campaign.
 type CampaignSettings struct {
 	Unanswered uint64 `json:"unanswered,omitempty"` // the id of that queue
 	SentAt     int64  `json:"sent_at"`              // ms; no mail of the campaign is older

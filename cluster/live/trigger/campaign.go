@@ -43,7 +43,7 @@ func (s *sender) campaign() *catalog.Campaign {
 // campaignSettings returns what the ledgers need to carry unanswered mails from one plan to the next.
 func (g *gate) campaignSettings() guard.CampaignSettings {
 	c := g.campaign()
-	if c == nil || c.Claims == 0 || g.trigger.Campaign.FollowsUp() || g.catalog.ClusterVersion() < catalog.VersionOfUnanswered {
+	if c == nil || c.Claims == 0 || g.trigger.Campaign.FollowsUp() {
 		return guard.CampaignSettings{}
 	}
 	return guard.CampaignSettings{Unanswered: c.UnansweredOn(g.rules.Channel), SentAt: c.SentAt}

@@ -15,7 +15,7 @@ import (
 // addresses may share a phone. So each mail claims its address with its offer. The claim is tentative until an attempt may have arrived,
 // and is released if the offer ends without one. Another mail to the address waits for that, and is then sent or held back.
 //
-// The ledgers store the claims, and the catalog's leader has an index of them. For a campaign from before catalog.VersionOfMailLife,
+// The ledgers store the claims, and the catalog's leader has an index of them. For a campaign from before data format 16,
 // a new leader reads the present addresses of the mailed contacts instead.
 
 // addressBook is what the senders of one base's campaigns share.

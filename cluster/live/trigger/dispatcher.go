@@ -161,7 +161,7 @@ func (d *Dispatcher) work(ctx context.Context, t *catalog.Trigger, w *worker) {
 		if err == nil || ctx.Err() != nil || d.current(t) == nil {
 			return
 		}
-		if errors.Is(err, errUpgraded) || errors.Is(err, errOnHold) {
+		if errors.Is(err, errOnHold) {
 			continue
 		}
 		s.noteFailure(err)

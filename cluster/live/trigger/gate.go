@@ -18,7 +18,6 @@ const stepGrace = 2 * time.Second
 
 var (
 	errOtherSender = errors.New("another sender has taken the trigger over")
-	errUpgraded    = errors.New("the trigger has begun anew after an upgrade")
 	errNotPosted   = errors.New("no request was made")
 )
 
@@ -33,13 +32,8 @@ type gate struct {
 	reports []guard.Report // the latest of each shard
 	burst   guard.Burst    // the state of the brake at the sender's position
 
-	spelledZones  bool // guard.Settings.SpelledZones, as the ledgers were told
-	identity      bool // likewise
-	mailLife      bool // the cluster had catalog.VersionOfMailLife then
 	hasInherited  bool // a merge has moved a transition of a segment before this round
 	loggedBacklog bool // see noteBacklog
-
-	ofCampaign guard.CampaignSettings // as the ledgers were told
 
 	addressState
 
@@ -89,10 +83,6 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	t := s.trigger
 	g := &gate{sender: s, rules: t.Rules(), id: rand.Uint64() | 1, burst: t.Guarding.Burst, offered: map[offerID]offer{}, deleted: map[guard.Key]bool{}}
 	g.addressState = addressState{claiming: map[guard.Claim]tentativeClaim{}, checked: map[string]int64{}}
-	g.spelledZones = g.maySpellZones()
-	g.identity = g.mayKeepIdentity()
-	g.mailLife = g.hasMailLife()
-	g.ofCampaign = g.campaignSettings()
 	g.ledgers, err = s.host.Ledgers(t)
 	if err != nil {
 		return nil, err
@@ -115,14 +105,16 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	if err != nil {
 		return nil, err
 	}
+	campaign := g.campaignSettings()
+	readsZones := g.rules.Zone != "" || g.rules.ChannelZone != ""
 	// Last, replace exactly the senders that were read.
 	for shard, step := range steps {
 		step.Open = &guard.Opening{
 			Previous: g.reports[shard].Sender,
 			Settings: guard.Settings{
-				Rules: g.rules, Segment: t.Segment, OmitsEntered: !t.Entered, OmitsLeft: !t.Left, SpelledZones: g.spelledZones, Epoch: t.Rewound,
-				Skip: t.Skip, SkipEnd: t.SkipEnd(shard), EvenExpiry: g.catalog.ClusterVersion() >= catalog.VersionOfAlterTrigger, Identity: g.identity,
-				ChecksSkipped: g.checksSkipped(), ChecksFirst: g.checksFirst(), FollowsMerges: g.mailLife, Campaign: g.ofCampaign,
+				Rules: g.rules, Segment: t.Segment, OmitsEntered: !t.Entered, OmitsLeft: !t.Left, SpelledZones: readsZones, Epoch: t.Rewound,
+				Skip: t.Skip, SkipEnd: t.SkipEnd(shard), EvenExpiry: true, Identity: true,
+				ChecksSkipped: g.checksSkipped(), ChecksFirst: g.checksRecipients(), FollowsMerges: true, Campaign: campaign,
 			},
 		}
 		if g.rules.Record != "" {
@@ -139,14 +131,6 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	}
 	return g, nil
 }
-
-func (g *gate) maySpellZones() bool {
-	return (g.rules.Zone != "" || g.rules.ChannelZone != "") && g.catalog.ClusterVersion() >= catalog.VersionOfSpelledZones
-}
-
-func (g *gate) mayKeepIdentity() bool { return g.catalog.ClusterVersion() >= catalog.VersionOfIdentity }
-
-func (g *gate) hasMailLife() bool { return g.catalog.ClusterVersion() >= catalog.VersionOfMailLife }
 
 // close tells the ledgers that their unsettled offers were never posted.
 func (g *gate) close(ctx context.Context) {
@@ -308,7 +292,7 @@ func (g *gate) unparkGone(ctx context.Context) error {
 	for i := range g.reports {
 		inLedgers += g.reports[i].Parked
 	}
-	if t == nil || !g.identity || !g.rules.OnEvent && !g.hasInherited || inLedgers >= len(t.Parked) {
+	if t == nil || !g.rules.OnEvent && !g.hasInherited || inLedgers >= len(t.Parked) {
 		return nil
 	}
 	kept := map[guard.Key]bool{}

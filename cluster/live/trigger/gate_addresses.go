@@ -40,7 +40,7 @@ func (g *gate) prepareAddresses(ctx context.Context) (unlock func(), err error) 
 		clear(g.checked)
 	}
 	err = g.loadClaims(ctx)
-	if err == nil && g.mailLife && time.Now().After(g.sharersUntil) {
+	if err == nil && time.Now().After(g.sharersUntil) {
 		err = g.findSharers(ctx)
 	}
 	if err != nil || len(g.sharers) == 0 {

@@ -145,7 +145,7 @@ func (g *gate) retrySteps(ctx context.Context, part []catalog.Transition) (shard
 			step.Missing = append(step.Missing, key)
 		case mail.Holds:
 			step.Retry = append(step.Retry, key)
-			if g.identity && g.rules.Record != "" {
+			if g.rules.Record != "" {
 				step.Values = append(step.Values, mail.Values)
 			}
 		default:

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
 )
 
@@ -64,16 +63,10 @@ func (g *gate) publishWaitingBytes() {
 	g.status.waitingBytes.Store(bytes)
 }
 
-// canLookAhead says whether all nodes know the call and the step that markOvertaken needs.
-func (g *gate) canLookAhead() bool {
-	return g.catalog.ClusterVersion() >= catalog.VersionOfLookAhead
-}
-
 // check tells the ledgers of all that has overtaken their offers. It reads on as far as memory allows, and looks ahead in the rest.
 // The offers that it finds news of are no longer fresh.
 func (g *gate) check(ctx context.Context) error {
-	mustStop := func() bool { return g.canLookAhead() && g.full() }
-	caughtUp, err := g.read(ctx, mustStop)
+	caughtUp, err := g.read(ctx, g.full)
 	if err != nil || caughtUp {
 		return err
 	}

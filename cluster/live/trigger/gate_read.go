@@ -52,7 +52,7 @@ func (g *gate) full() bool {
 		return g.waiting() >= readAhead+g.rules.Brake.Count || g.memoryIsShort()
 	}
 	// A trigger that checks or is on events reads as far as it can: hours and delays may put any transition first, and the check is cheapest that way.
-	return g.canLookAhead() && g.memoryIsShort()
+	return g.memoryIsShort()
 }
 
 // read copies transitions from the feeds into the ledgers, until it has caught up or stop returns true.
@@ -136,7 +136,7 @@ func (g *gate) arrivals(page []Transition) (arrivals []guard.Arrival, skipped in
 			kind = guard.Unwanted
 		case tr.Foreign:
 			continue
-		case !tr.Initial && !g.rules.Chooses(tr.Cause), tr.NoDue && !g.identity: // older ledgers have no other way to hold an arrival back
+		case !tr.Initial && !g.rules.Chooses(tr.Cause):
 			kind = guard.OtherCause
 		case tr.NoDue:
 			kind = guard.NoDue

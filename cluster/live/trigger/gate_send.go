@@ -48,12 +48,6 @@ func (s *sender) deliverGuarded(ctx context.Context) error {
 
 // round is one turn of a guarded sender's loop: it reads what is new, and then sends one batch or waits.
 func (g *gate) round(ctx context.Context) error {
-	if g.spelledZones != g.maySpellZones() || g.identity != g.mayKeepIdentity() || g.mailLife != g.hasMailLife() { // the next sender tells the ledgers
-		return errUpgraded
-	}
-	if g.ofCampaign.Unanswered == 0 && g.campaignSettings().Unanswered != 0 {
-		return errUpgraded
-	}
 	begin := time.Now()
 	// Reading comes first, so that the ledgers offer nothing that is already overtaken, and the brake sees a burst before it is sent.
 	caughtUp, err := g.read(ctx, g.full)
@@ -194,7 +188,7 @@ func (g *gate) take(ctx context.Context, now int64) (offers []catalog.Transition
 		steps[shards[i%len(shards)]].Take++
 	}
 	offers, err = g.requestOffers(ctx, steps)
-	if err == nil && (g.rules.OnEvent || g.checksSkipped() || g.checksFirst()) {
+	if err == nil && (g.rules.OnEvent || g.checksRecipients()) {
 		// A parked event that the step has held back must not block its successor.
 		if err := g.unparkGone(ctx); err != nil {
 			return nil, false, err

@@ -13,10 +13,6 @@ import (
 // A flow or a trigger on a declared channel checks each recipient before each offer, since an offer counts as a mail if its sender dies.
 // The offer takes a write to the log, so the channel can still veto it directly before the request. The refusals are read last of all,
 // from the catalog in memory. Its leader runs the senders, so it has every refusal that was acknowledged.
-//
-// Before catalog.VersionOfMailLife, the whole check takes the place of the veto.
-
-func (g *gate) checksFirst() bool { return g.mailLife && g.checksRecipients() }
 
 func (s *sender) checksRecipients() bool {
 	return s.trigger.OnDeclaredChannel() || s.trigger.Guards.IsFlow()
@@ -26,7 +22,7 @@ func (s *sender) checksSkipped() bool { return s.checksRecipients() && s.trigger
 
 // addVerdicts adds to some steps which recipients are barred, and returns the mails that cannot be judged yet.
 func (g *gate) addVerdicts(ctx context.Context, steps shardSteps, part []catalog.Transition) (undecided map[offerID]bool, _ error) {
-	takesVerdicts := g.checksFirst() || g.checksSkipped()
+	takesVerdicts := g.checksRecipients()
 	if !takesVerdicts && g.trigger.Campaign == nil {
 		return nil, nil
 	}
@@ -153,7 +149,7 @@ func (g *gate) checkRecipients(ctx context.Context, b *batch, part []catalog.Tra
 // readRecipients returns the recipient of each transition, and notes their addresses.
 func (s *sender) readRecipients(ctx context.Context, part []catalog.Transition) ([]Recipient, error) {
 	check := s.host.Reachable
-	if s.gate != nil && !s.gate.checksFirst() {
+	if s.gate != nil && !s.checksRecipients() {
 		check = s.host.Recipients
 	}
 	recipients, err := check(ctx, s.trigger, part)

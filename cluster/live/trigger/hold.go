@@ -43,7 +43,7 @@ func (d *Dispatcher) isFrozen(base schema.BaseID) bool {
 // awaitsUpgrade says whether a base may have opt-outs that its channels do not know yet. consent.UpgradeAll ends that.
 func (d *Dispatcher) awaitsUpgrade(base schema.BaseID) bool {
 	sch := d.catalog.BaseByID(base)
-	if sch == nil || len(sch.Channels) == 0 || d.catalog.ClusterVersion() < catalog.VersionOfChoices {
+	if sch == nil || len(sch.Channels) == 0 {
 		return false
 	}
 	return !d.catalog.Tables(sch).Table(sch.Refusals(tables.CommonRefusals)).IsUpgraded()

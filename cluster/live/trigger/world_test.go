@@ -71,7 +71,7 @@ func newWorld(t *testing.T, seed uint64, now int64, lowMemory bool) *world {
 		w.ledgers[i] = &guard.Ledger{}
 	}
 	w.must(w.apply(catalog.Command{Op: catalog.OpCreateBase, Options: &schema.BaseOptions{Spread: 1}}))
-	w.must(w.apply(catalog.Command{Op: catalog.OpRaiseCluster, Cluster: catalog.VersionOfIdentity}))
+	w.must(w.apply(catalog.Command{Op: catalog.OpRaiseCluster, Cluster: catalog.VersionOfSafeDefaults}))
 	sch, _ := w.catalog.Base("shop")
 	sch = sch.Clone()
 	sch.Events = append(sch.Events, schema.EventType{ID: sch.NextEvent, Name: mailEvent})

@@ -83,7 +83,7 @@ func valuesByHashes(view *storage.View, ev *schema.EventType, row uint32, ref ev
 		if likeness == eventref.Equal {
 			return stored.Values
 		}
-		// Replicas of the previous release take the first that is similar, and all must choose the same.
+		// Older releases took the first that is similar, and a replay of their logs must choose the same.
 		if values == nil && likeness >= eventref.Similar {
 			values = stored.Values
 		}
