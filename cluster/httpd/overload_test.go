@@ -123,9 +123,6 @@ func TestAWriteWithoutAPlaceIsRefusedWhole(t *testing.T) {
 				o.Errorf("with a place, %s %.40q: %d %s", w.line, w.body, r.status, r.body)
 			}
 		}
-		if err := o.node.AdmitRows(); err != nil { //nolint:staticcheck // it is still to work
-			o.Error(err)
-		}
 	})
 }
 

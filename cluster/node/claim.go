@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -20,11 +19,8 @@ import (
 const claimCall groupCall[command.Producer, uint64] = "claim"
 
 // Claim returns the Content with which a batch's key came first. A key that is new gets the batch's own, unless that is 0, which only
-// looks the key up. Nothing is written to disk. The result is 0 if nothing is known, as in a cluster that keeps no claims yet.
+// looks the key up. Nothing is written to disk. The result is 0 if nothing is known.
 func (n *Node) Claim(ctx context.Context, sch *schema.Schema, batch Batch) (uint64, error) {
-	if n.cat.ClusterVersion() < catalog.VersionOfTraces {
-		return 0, nil
-	}
 	first, err := claimCall.Call(ctx, n.router, groupsOfBase(sch)[batch.home(sch.Options.Spread)], batch.claim())
 	if err != nil {
 		return 0, refusal(err)

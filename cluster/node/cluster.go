@@ -58,9 +58,6 @@ const (
 	AlarmOther       = membership.AlarmOther
 )
 
-// FewVotersAlarm is how the alarm of the kind AlarmFewVoters begins. The previous release names no kinds.
-const FewVotersAlarm = membership.FewVotersAlarm
-
 // NotAMember is the reason why a node refuses a request that is meant for a cluster to which it does not belong.
 const NotAMember = membership.NotAMember
 

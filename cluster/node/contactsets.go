@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"time"
 
@@ -35,9 +34,7 @@ func (n *Node) ContactSets(ctx context.Context, sch *schema.Schema, ids []string
 		n.live.tryCatchUpLive(ctx, sch, groups)
 	}
 	fragments, err := contactSetsInspection.read(ctx, n, groups, sch, contactSetsRequest{ids, contactsets.Versions(sch, n.Tables(sch)), clock, refresh})
-	if errors.Is(err, errNoInspection) {
-		return n.live.storedContactSets(ctx, sch, ids, clock)
-	} else if err != nil {
+	if err != nil {
 		return nil, err
 	}
 	// Each fragment answers for all ids, and only one of them can have found a contact.
@@ -67,7 +64,6 @@ var contactSetsInspection = inspection[contactSetsRequest, []contactsets.Contact
 	return all, err
 }}
 
-// contactSetsCall is an inspection that nodes of the previous release lack.
 const contactSetsCall = "contact sets"
 
 func (in inspected) setsOf(ctx context.Context, lookup *contactsets.Lookup, id string) (c contactsets.Contact, err error) {
@@ -99,26 +95,4 @@ func noteEntries(c contactsets.Contact, sets []contactsets.Set, recorded *histor
 			c.In[i].Since = t.At
 		}
 	}
-}
-
-// storedContactSets is ContactSets during an upgrade, with the calls that every release has. It finds stored memberships only, and
-// leaves all conditions undecided.
-func (ls *liveSegments) storedContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock int64) ([]contactsets.Contact, error) {
-	all := make([]contactsets.Contact, len(ids))
-	sets := contactsets.Sets(sch)
-	for i, id := range ids {
-		c, found, err := ls.node.Contact(ctx, sch, id, clock, 0)
-		if err != nil {
-			return nil, err
-		} else if !found {
-			continue
-		}
-		recorded, err := ls.node.ContactHistory(ctx, sch, id, 0)
-		if err != nil {
-			return nil, err
-		}
-		all[i] = contactsets.Stored(sch, &c)
-		noteEntries(all[i], sets, &recorded)
-	}
-	return all, nil
 }

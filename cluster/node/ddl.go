@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/internal/drops"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -109,11 +108,6 @@ func (n *Node) changeSchemaWith(ctx context.Context, name string, edit func(*sch
 			next, err := edit(now)
 			if err != nil || next == now {
 				return next, err
-			}
-			if drops.EventID(now, next) { // the new schema alone does not show it
-				if err := n.needVersion(catalog.VersionOfDroppedIDs); err != nil {
-					return nil, err
-				}
 			}
 			n.markNewEventTypes(now, next)
 			req, err = n.schemas.changeWith(ctx, now, next, commandOf)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
@@ -75,9 +74,6 @@ func (r *Rehearsal) Moved(ctx context.Context, cause transition.Cause) (Foreseen
 	// There is nothing to count. Drafting the updates still finds what a real run would refuse.
 	if !r.counts || !live.Any(r.real) {
 		return all, s.follow(ctx, groupsOfBase(r.real)[0])
-	}
-	if err := r.n.needVersion(catalog.VersionOfCauses); err != nil {
-		return all, err
 	}
 	// One group at a time, so that only one copy of a shard is in memory.
 	for place, id := range groupsOfBase(r.real) {

@@ -77,7 +77,7 @@ func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) e
 	return n.ErasePerson(ctx, sch, Person{IDs: ids})
 }
 
-// Person is all that an erasure must reach. The fields after IDs need catalog.VersionOfIdentity.
+// Person is all that an erasure must reach.
 type Person struct {
 	IDs [][]byte // of deleted contacts
 	// Reused has the ids that are somebody else's by now, each with until when it was this person's, in ms. Their contacts stay, except in

@@ -29,7 +29,7 @@ const purgeDroppedCall catalogCall[none, none] = "purge-dropped"
 
 // EraseBase is DropBase that returns when the base is gone from the disks of all nodes. A restore drops it again.
 func (n *Node) EraseBase(ctx context.Context, name string) error {
-	if err := cmp.Or(n.SyncCatalog(ctx), n.needVersion(catalog.VersionOfTenants)); err != nil {
+	if err := n.SyncCatalog(ctx); err != nil {
 		return err
 	}
 	sch, err := n.Schema(name)

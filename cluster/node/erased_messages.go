@@ -54,7 +54,7 @@ func contactsOfMessages(messages []Message) []string {
 // Erased returns which of some messages their shards would drop.
 func (n *Node) Erased(ctx context.Context, sch *schema.Schema, messages []Message) (ErasedMessages, error) {
 	erased := ErasedMessages{}
-	if len(messages) == 0 || !n.KnowsOrder() {
+	if len(messages) == 0 {
 		return erased, nil
 	}
 	fragments, err := erasedInspection.read(ctx, n, groupsOfContacts(contactsOfMessages(messages), sch), sch, messages)

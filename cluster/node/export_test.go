@@ -10,7 +10,6 @@ import (
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/live/contactsets"
 	"github.com/musterdb/muster/cluster/live/watch"
 	"github.com/musterdb/muster/cluster/node/internal/backups"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
@@ -135,11 +134,6 @@ func (n *Node) CopyCut(ctx context.Context, before func(group string)) (images i
 // SaveProgress does what a trigger's sender on this node would.
 func (n *Node) SaveProgress(ctx context.Context, p *catalog.Progress) error {
 	return n.delivery.SaveProgress(ctx, 1, p)
-}
-
-// StoredContactSets is ContactSets where a node is of the release before.
-func (n *Node) StoredContactSets(ctx context.Context, sch *schema.Schema, ids []string, clock int64) ([]contactsets.Contact, error) {
-	return n.live.storedContactSets(ctx, sch, ids, clock)
 }
 
 // FillQueues takes all free places of a base, for reads and inspections that need a leader.

@@ -42,7 +42,6 @@ func (n *Node) serveReads() {
 	stayingInspection.serve(n)
 	statsInspection.serve(n)
 	usageInspection.serve(n)
-	sinceInspection.serve(n)
 	segmentSinceInspection.serve(n)
 	keptInspection.serve(n)
 	transitionsInspection.serve(n)

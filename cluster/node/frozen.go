@@ -23,9 +23,6 @@ const (
 // ChangeFrozen is ChangeSchema for an edit that freezes or thaws a base. When a freeze returns, all shards refuse rows and all triggers
 // have saved their positions, so a backup has all that was acknowledged or sent. Repeating it finishes one that was cut off.
 func (n *Node) ChangeFrozen(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) error {
-	if err := n.needVersion(catalog.VersionOfRestores); err != nil {
-		return err
-	}
 	sch, err := n.ChangeSchema(ctx, name, func(now *schema.Schema) (*schema.Schema, error) {
 		next, err := edit(now)
 		if err == nil && !now.Options.Frozen {

@@ -34,11 +34,8 @@ func groupsOfContacts[ID string | []byte](ids []ID, sch *schema.Schema) (some []
 	return some
 }
 
-// The kinds of commands of the data groups.
-const (
-	KindData = fsm.KindData
-	KindLive = fsm.KindLive
-)
+// KindData is the kind of the commands that change the contacts of a shard.
+const KindData = fsm.KindData
 
 // These are logged with the time for which they held the writes of a shard.
 const (

@@ -54,7 +54,7 @@ func (ls *liveSegments) prepareHistory(ctx context.Context, q *plan.Query, sch *
 
 // keptInShards says whether all shards can answer a query from the history that they keep for live segments.
 func (ls *liveSegments) keptInShards(ctx context.Context, sch *schema.Schema, x *plan.History) bool {
-	if ls.derivation() == 1 || x.Direct && x.Fn == plan.Stayed && x.From <= segmentOf(x, sch).LiveSince {
+	if x.Direct && x.Fn == plan.Stayed && x.From <= segmentOf(x, sch).LiveSince {
 		return false
 	}
 	fragments, err := keptInspection.read(ctx, ls.node, groupsOfBase(sch), sch, *x)
@@ -87,26 +87,11 @@ func isHistory(r plan.Relative) bool {
 	return ok
 }
 
-// HistorySince returns the instant from before which no transition of a base is kept, math.MinInt64 if none was ever dropped.
-func (n *Node) HistorySince(ctx context.Context, sch *schema.Schema) (int64, error) {
-	return n.SegmentHistorySince(ctx, sch)
-}
-
 // SegmentHistorySince returns the instant from which on all transitions of some segments are kept, math.MinInt64 if none was ever dropped.
 func (n *Node) SegmentHistorySince(ctx context.Context, sch *schema.Schema, segments ...schema.SegmentID) (int64, error) {
-	var fragments []int64
-	var err error
-	if n.live.derivation() == 1 { // no feed is thinned, and some nodes may know only this call
-		fragments, err = sinceInspection.read(ctx, n, groupsOfBase(sch), sch, none{})
-	} else {
-		fragments, err = segmentSinceInspection.read(ctx, n, groupsOfBase(sch), sch, segments)
-	}
+	fragments, err := segmentSinceInspection.read(ctx, n, groupsOfBase(sch), sch, segments)
 	return slices.Max(append(fragments, math.MinInt64)), err
 }
-
-var sinceInspection = inspection[none, int64]{"history since", func(_ context.Context, in inspected, _ none) (int64, error) {
-	return completeSince(in.groups, in.schema), nil
-}}
 
 var segmentSinceInspection = inspection[[]schema.SegmentID, int64]{"history of segments since", func(_ context.Context, in inspected, of []schema.SegmentID) (int64, error) {
 	return completeSince(in.groups, in.schema, of...), nil

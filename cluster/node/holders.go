@@ -37,8 +37,7 @@ func readHolders(_ context.Context, in inspected, q holdersRequest) (a holdersAn
 	return a, nil
 }
 
-// Holders is engine.Shard.Holders for a base. Each shard keeps an index of the attribute from then on. It needs
-// catalog.VersionOfOrder.
+// Holders is engine.Shard.Holders for a base. Each shard keeps an index of the attribute from then on.
 func (n *Node) Holders(ctx context.Context, sch *schema.Schema, attr schema.AttrID, values []string) (holders []engine.Holder, complete bool, err error) {
 	fragments, err := holdersInspection.read(ctx, n, groupsOfBase(sch), sch, holdersRequest{attr, values})
 	complete = true

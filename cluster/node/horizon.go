@@ -6,14 +6,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Horizon has the horizon of each shard of a base (storage/marks.go), by group. It is zero before catalog.VersionOfHorizons.
+// Horizon has the horizon of each shard of a base (storage/marks.go), by group.
 type Horizon [schema.Groups]int64
 
 // NotAfter returns a horizon that has seen nothing after an instant, in ms.
@@ -34,9 +33,6 @@ func (g *dataGroup) horizonOf(base schema.BaseID) int64 {
 
 // ReadHorizon returns a horizon that has seen all merges and erasures which were acknowledged before.
 func ReadHorizon(ctx context.Context, n *Node, sch *schema.Schema) (Horizon, error) {
-	if n.cat.ClusterVersion() < catalog.VersionOfHorizons {
-		return Horizon{}, nil
-	}
 	found, err := readMarks(ctx, n, groupsOfBase(sch), sch, marksRequest{}, consistency.Demand{})
 	return found.Horizon, err
 }
@@ -48,9 +44,6 @@ const maxHorizonAge = time.Second
 // this node's replicas. These have each acknowledged erasure, and catch up whenever the catalog shows that a merge has ended. A horizon
 // that lags all the same is safe: the write then counts as concurrent with what it has not seen.
 func RecentHorizon(ctx context.Context, n *Node, sch *schema.Schema) (h Horizon) {
-	if n.cat.ClusterVersion() < catalog.VersionOfHorizons {
-		return h
-	}
 	merges := n.cat.EndedMerges()
 	demand := consistency.Demand{Level: consistency.Bounded, MaxAge: maxHorizonAge}
 	now := n.cfg.Elapsed()

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/protocol/consistency"
-	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -126,16 +125,8 @@ func (c inspection[Q, A]) readFromNode(ctx context.Context, n *Node, node string
 			break
 		}
 	}
-	// These inspections have a fallback for nodes of older releases. For all others the call is retried.
-	hasFallback := c.name == contactSetsCall || c.name == knownCall || c.name == stayingCall
-	if hasFallback && peer.NotServed(err) {
-		return a, errNoInspection
-	}
 	return a, err
 }
-
-// errNoInspection says that a node does not know an inspection. Calling it again would not help, so this is no routing error.
-var errNoInspection = errors.New("the node is of a release without this call")
 
 // eachShard calls f with each shard. A shard that was closed meanwhile has looked empty to f, which is an error unless its base was
 // dropped.

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/musterdb/muster/storage"
@@ -11,11 +10,8 @@ import (
 
 // Which of some contacts exist, and the helpers by which inspections visit contacts by their ids.
 
-// knownCall is an inspection that nodes of earlier releases lack.
-const knownCall = "known contacts"
-
 // knownInspection answers for all ids. Those of other fragments are not known.
-var knownInspection = inspection[[]string, []bool]{knownCall, func(_ context.Context, in inspected, ids []string) ([]bool, error) {
+var knownInspection = inspection[[]string, []bool]{"known contacts", func(_ context.Context, in inspected, ids []string) ([]bool, error) {
 	known := make([]bool, len(ids))
 	return known, in.eachContact(ids, func(i int, _ *storage.View, _ uint32) { known[i] = true })
 }}
@@ -64,12 +60,6 @@ func (n *Node) Known(ctx context.Context, sch *schema.Schema, ids []string) ([]b
 		return known, nil
 	}
 	fragments, err := knownInspection.read(ctx, n, groupsOfContacts(ids, sch), sch, ids)
-	if errors.Is(err, errNoInspection) { // during an upgrade
-		err = nil
-		for i := 0; i < len(ids) && err == nil; i++ {
-			_, known[i], err = n.Contact(ctx, sch, ids[i], n.Clock(sch), 0)
-		}
-	}
 	// Each fragment answers for all ids, and only one of them can know a contact.
 	for _, fragment := range fragments {
 		for i := range min(len(fragment), len(known)) {

@@ -11,7 +11,6 @@ import (
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -40,29 +39,14 @@ func WithOperation(ctx context.Context, op live.Operation) context.Context {
 
 // derivation returns the newest version of the rules for deriving transitions that all nodes of the cluster know.
 func (ls *liveSegments) derivation() int {
-	switch version := ls.node.cat.ClusterVersion(); {
-	case version < catalog.VersionOfCauses:
-		return 1
-	case version < catalog.VersionOfClockEpochs:
-		return incremental.DerivationOfCauses
-	case version < catalog.VersionOfRounding:
-		return live.DerivationOfRounding - 1
-	case version < catalog.VersionOfIdentity:
-		return live.DerivationOfRounding
-	case version < catalog.VersionOfMailProperties:
-		return live.DerivationOfMails - 1
-	case version < catalog.VersionOfSpellings:
-		return live.DerivationOfMails
-	case version < catalog.VersionOfSafeDefaults:
+	if ls.node.cat.ClusterVersion() < catalog.VersionOfSafeDefaults {
 		return live.DerivationOfSpellings
 	}
 	return live.NewestDerivation
 }
 
 // HoldsTransitions says whether operations mean anything in a base.
-func (n *Node) HoldsTransitions(sch *schema.Schema) bool {
-	return live.Any(sch) && n.live.derivation() > 1
-}
+func (n *Node) HoldsTransitions(sch *schema.Schema) bool { return live.Any(sch) }
 
 // operationOf returns the operation of a context, or the zero one if the groups of a base have no use for it.
 func (ls *liveSegments) operationOf(ctx context.Context, sch *schema.Schema) live.Operation {

@@ -158,8 +158,7 @@ func (u *maintenance) refreshBase(sch *schema.Schema, before map[schema.SegmentI
 		after[id] = renewal{now, err != nil, ended + restPerRefresh*(ended-began)}
 	}
 	ls.stalls.NoteRefreshed(sch.Base, now, next, relative)
-	mustPoll := len(relative) > 0 && u.n.cat.ClusterVersion() < catalog.VersionOfWakeUps
-	if err != nil || uncorrected != nil || mustPoll || len(ls.stalls.Recorded(sch)) > 0 {
+	if err != nil || uncorrected != nil || len(ls.stalls.Recorded(sch)) > 0 {
 		next = deadline.Now
 	}
 	return after, next

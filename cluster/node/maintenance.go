@@ -151,7 +151,7 @@ func (u *maintenance) housekeep() {
 			continue
 		}
 		settling := settlingOf(u.n.cat, t.base)
-		if settling == (change.Settling{}) || settling.Only { // again after the upgrade or the restore, even if nothing is written
+		if settling.Only { // again after the restore, even if nothing is written
 			u.scheduleLater(t.group, t.base)
 		}
 		now := u.n.retention.now(u.n.cfg.Clock(), u.n.cfg.Elapsed())
@@ -210,11 +210,8 @@ func (u *maintenance) takeDue() []shardRef {
 	return all
 }
 
-// settlingOf returns how old events are merged and packed: not at all while a node may not know of it.
+// settlingOf returns how old events are merged and packed.
 func settlingOf(cat *catalog.Catalog, base schema.BaseID) change.Settling {
-	if cat.ClusterVersion() < catalog.VersionOfSettling {
-		return change.Settling{}
-	}
 	settling := storage.DefaultSettling()
 	// The live segments of a restored base arrive after its events, and would not see these expire.
 	settling.Only = isBeingRestored(cat, base)

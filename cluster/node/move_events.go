@@ -7,7 +7,6 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/engine/exec/eval"
@@ -38,15 +37,12 @@ func eventsHere(_ context.Context, in inspected, q eventsRequest) (found eval.Id
 }
 
 // EventsByID returns those of a contact's events of a type that have one of some ids, the oldest first. It sees every write that was
-// acknowledged before, and needs catalog.VersionOfIdentity. The id 0 stands for all events without one.
+// acknowledged before. The id 0 stands for all events without one.
 func (n *Node) EventsByID(ctx context.Context, sch *schema.Schema, contact string, event schema.EventID, ids []uint64) (eval.IdentifiedEvents, error) {
 	return n.readEvents(ctx, sch, eventsRequest{contact, event, ids})
 }
 
 func (n *Node) readEvents(ctx context.Context, sch *schema.Schema, q eventsRequest) (eval.IdentifiedEvents, error) {
-	if err := n.needVersion(catalog.VersionOfIdentity); err != nil {
-		return eval.IdentifiedEvents{}, err
-	}
 	ctx, _ = consistency.With(ctx, consistency.Demand{})
 	return eventsInspection.readContact(ctx, n, q.Contact, sch, q)
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/zeebo/xxh3"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
@@ -55,7 +54,7 @@ func WithHorizon(ctx context.Context, sch *schema.Schema, h Horizon, redirect Re
 
 // headerOf returns the header for a group's part of a write.
 func headerOf(ctx context.Context, n *Node, group groupID, sch *schema.Schema, ch *change.Change, batch Batch) change.Header {
-	if ch == nil || n.cat.ClusterVersion() < catalog.VersionOfHorizons {
+	if ch == nil {
 		return change.Header{}
 	}
 	header := change.Header{Leaves: batch.Leaves}

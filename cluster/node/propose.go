@@ -55,8 +55,8 @@ type writeRequest struct {
 	Commands []replica.Proposal
 	// Rows is the schema under which the commands write rows. It is zero for other commands.
 	Rows schemaRef
-	// OneEntry makes the commands one entry of the log, of which nothing after a refusal takes effect. From
-	// catalog.VersionOfHorizons on they may be too long for that, and then become one entry after another.
+	// OneEntry makes the commands one entry of the log, of which nothing after a refusal takes effect. If they are too long for that,
+	// they become one entry after another.
 	OneEntry bool
 	IfHeld   bool // a group without a shard of the base is left alone
 	Converts bool // the commands begin a change of types, so rows that are in flight come first

@@ -161,9 +161,6 @@ var usageInspection = inspection[schema.BaseID, storage.Totals]{"usage", func(_ 
 
 // UsageOf returns what a base holds in all its groups. Its bytes are those that count towards the quota.
 func (n *Node) UsageOf(ctx context.Context, sch *schema.Schema) (total storage.Totals, _ error) {
-	if err := n.needVersion(catalog.VersionOfTenants); err != nil {
-		return total, err
-	}
 	fragments, err := usageInspection.read(ctx, n, groupsOfBase(sch), sch, n.systemBaseOf(sch))
 	total.Bytes = n.tableBytes(sch)
 	for _, t := range fragments {

@@ -13,8 +13,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Reading contacts as a channel sees them, by their ids or their addresses. The address must be channelplan.Address.IsStored, and the
-// cluster must have catalog.VersionOfChoices.
+// Reading contacts as a channel sees them, by their ids or their addresses. The address must be channelplan.Address.IsStored.
 
 // Recipient is the address of a contact, and the two conditions of channelplan.Consent.
 type Recipient struct {

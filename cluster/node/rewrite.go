@@ -8,7 +8,6 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/engine"
 	"github.com/musterdb/muster/query/diag"
@@ -37,7 +36,7 @@ func (n *Node) Rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, p
 // from the shards of this node that keep all ids as integers.
 func (n *Node) Update(ctx context.Context, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (Written, error) {
 	t := newTask(ctx, opRewrite, q, sch)
-	t.integerIDs = n.cat.ClusterVersion() >= catalog.VersionOfIntegerIDs
+	t.integerIDs = true
 	return n.rewrite(ctx, t, upsertMaker(part))
 }
 

@@ -5,11 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// estimateUsageCall returns the figure by which a group's leader checks a base's quota. It needs catalog.VersionOfHolds.
+// estimateUsageCall returns the figure by which a group's leader checks a base's quota.
 const estimateUsageCall groupCall[schema.BaseID, int64] = "estimate-usage"
 
 // CheckRoom implements delivery.Host. The grace and the reserve of small writes do not count, since an opt-out may come in a batch.
@@ -30,10 +29,6 @@ func (h host) CheckRoom(ctx context.Context, base schema.BaseID) error {
 
 // highestUsage asks each node that leads groups of a base, because each estimates from the shards that it has.
 func (h host) highestUsage(ctx context.Context, sch *schema.Schema) (int64, error) {
-	if h.n.cat.ClusterVersion() < catalog.VersionOfHolds {
-		used, err := h.n.UsageOf(ctx, sch)
-		return used.Bytes, err
-	}
 	byLeader := map[string]groupID{}
 	for _, id := range groupsOfBase(sch) {
 		byLeader[h.n.member.LeaderOf(id)] = id

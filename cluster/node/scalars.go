@@ -9,7 +9,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The reads of this file take many contacts by their ids, with one call to each node. They need catalog.VersionOfSources.
+// The reads of this file take many contacts by their ids, with one call to each node.
 
 // Scalar is a TEXT in S, or an INT or a TIMESTAMP in I. Null is the zero value.
 type Scalar struct {

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
@@ -11,9 +10,6 @@ import (
 
 // CREATE OR REPLACE of a static segment fills a new segment beside the old one. A contact that is in both is staying, and must keep
 // the instant at which it was first added. Members are stored as a hidden attribute whose value is that instant.
-
-// stayingCall is an inspection that nodes of earlier releases lack.
-const stayingCall = "staying members"
 
 // replacement names the members of a static segment, and those of the one that is built to take its place.
 type replacement struct{ Old, New schema.AttrID }
@@ -29,7 +25,7 @@ type stayingAnswer struct {
 }
 
 // stayingInspection reads one chunk of one group.
-var stayingInspection = inspection[stayingRequest, stayingAnswer]{stayingCall, func(_ context.Context, in inspected, q stayingRequest) (a stayingAnswer, _ error) {
+var stayingInspection = inspection[stayingRequest, stayingAnswer]{"staying members", func(_ context.Context, in inspected, q stayingRequest) (a stayingAnswer, _ error) {
 	shard := in.groups[0].sm.Shard(in.schema.Base)
 	if shard == nil {
 		return a, nil
@@ -70,9 +66,6 @@ func (n *Node) KeepInstants(ctx context.Context, sch *schema.Schema, old, built 
 		// One chunk at a time bounds the size of an answer. The first answer says how many chunks there are.
 		for chunk, chunks := 0, 1; chunk < chunks; chunk++ {
 			answers, err := stayingInspection.read(ctx, n, []groupID{id}, sch, stayingRequest{replacement{old, built}, chunk})
-			if errors.Is(err, errNoInspection) { // during an upgrade its members begin anew, as they do in that release
-				return nil
-			}
 			if err != nil {
 				return err
 			}

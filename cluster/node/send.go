@@ -40,9 +40,6 @@ type SendRequest struct {
 
 // BeginSend returns the send of a request, which it begins unless an earlier run has.
 func (n *Node) BeginSend(ctx context.Context, base schema.BaseID, req SendRequest) (Send, error) {
-	if err := n.needVersion(catalog.VersionOfSends); err != nil {
-		return Send{}, err
-	}
 	key := fmt.Sprintf("%s%d %d %x", catalog.SendPrefix, base, req.Event, xxh3.HashString(req.ID))
 	// Of two runs that begin at once, the catalog refuses the second, which then finds what the first has announced.
 	for {

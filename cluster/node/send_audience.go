@@ -7,7 +7,6 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
@@ -42,19 +41,6 @@ func (n *Node) TrackAudience(ctx context.Context, sch *schema.Schema, a Audience
 	return total, err
 }
 
-// TrackContacts gives the contacts of a query events.
-//
-// Deprecated: use TrackAudience, which also reaches contacts who are merged meanwhile.
-func (n *Node) TrackContacts(
-	ctx context.Context, q *plan.Query, sch *schema.Schema, events func(arrow.Record) (*change.Track, error),
-) (Written, error) {
-	return n.TrackAudience(ctx, sch, Audience{
-		Rows:    q,
-		Events:  func(rec arrow.Record, _ int64) (*change.Track, error) { return events(rec) },
-		Current: func(_ context.Context, ids []string) ([]string, error) { return ids, nil },
-	})
-}
-
 // sendRun is one run of a send.
 type sendRun struct {
 	Audience
@@ -66,10 +52,7 @@ type sendRun struct {
 }
 
 func (s *sendRun) readOp() readOp {
-	switch {
-	case s.n.cat.ClusterVersion() < catalog.VersionOfIdentity:
-		return opRewrite
-	case s.Numbered:
+	if s.Numbered {
 		return opNumberedSend
 	}
 	return opSend

@@ -42,8 +42,7 @@ func (n *Node) Unsuppress(ctx context.Context, sch *schema.Schema, values []Attr
 }
 
 func (n *Node) changeSuppressions(ctx context.Context, sch *schema.Schema, values []AttributeValue, kind backup.EntryKind) error {
-	// Suppressions came with the same version of the cluster as the order of messages.
-	if err := cmp.Or(n.needVersion(catalog.VersionOfOrder), n.SyncCatalog(ctx)); err != nil {
+	if err := n.SyncCatalog(ctx); err != nil {
 		return err
 	}
 	// A new key is the backups' salt. So a backup that is older than the key can still use the hashes that the backups' ledger of

@@ -22,8 +22,6 @@ func (n *Node) KnowsOrder() bool { return n.cat.ClusterVersion() >= catalog.Vers
 // base that has had a source.
 func (n *Node) TombstoneOf(sch *schema.Schema, erasure bool) change.Tombstone {
 	switch {
-	case !n.KnowsOrder():
-		return change.NoTombstone
 	case erasure:
 		return change.LastingTombstone
 	case n.cat.HadSource(sch.Base):
@@ -54,7 +52,7 @@ func readDeletions(_ context.Context, in inspected, ids []string) (map[string]De
 // Deletions returns the tombstones that some ids have.
 func (n *Node) Deletions(ctx context.Context, sch *schema.Schema, ids []string) (map[string]Deletion, error) {
 	all := map[string]Deletion{}
-	if len(ids) == 0 || !n.KnowsOrder() {
+	if len(ids) == 0 {
 		return all, nil
 	}
 	fragments, err := deletionsInspection.read(ctx, n, groupsOfContacts(ids, sch), sch, ids)
@@ -68,7 +66,7 @@ func (n *Node) Deletions(ctx context.Context, sch *schema.Schema, ids []string) 
 
 // keyTombstones gives the shards of a base a key for their tombstones. Those that have one keep it.
 func (n *Node) keyTombstones(ctx context.Context, sch *schema.Schema) error {
-	if n.cat.ClusterVersion() < catalog.VersionOfIdentity || catalog.IsAnnex(sch.Name) {
+	if catalog.IsAnnex(sch.Name) {
 		return nil
 	}
 	var random [16]byte
@@ -103,7 +101,7 @@ func readErasedKeys(_ context.Context, in inspected, _ none) (keys []ErasedKeys,
 	return keys, nil
 }
 
-// ErasedKeys returns those of each shard of a base. It needs catalog.VersionOfIdentity.
+// ErasedKeys returns those of each shard of a base.
 func (n *Node) ErasedKeys(ctx context.Context, sch *schema.Schema) ([]ErasedKeys, error) {
 	fragments, err := erasedKeysInspection.read(ctx, n, groupsOfBase(sch), sch, none{})
 	return slices.Concat(fragments...), err

@@ -64,13 +64,6 @@ func (n *Node) HeldTransitions(ctx context.Context, sch *schema.Schema, t *catal
 	return n.delivery.HeldTransitions(ctx, sch, t)
 }
 
-// CarryMails is CarryMailsAndEvents for a source without events.
-//
-// Deprecated: use CarryMailsAndEvents.
-func (n *Node) CarryMails(ctx context.Context, sch *schema.Schema, source, target string) error {
-	return n.CarryMailsAndEvents(ctx, sch, source, target, nil)
-}
-
 // CarryTransitions is delivery.Manager.CarryTransitions.
 func (n *Node) CarryTransitions(ctx context.Context, sch *schema.Schema, source, target string) error {
 	return n.delivery.CarryTransitions(ctx, sch, source, target)

@@ -189,11 +189,6 @@ func withTotal(parts []Usage) []Usage {
 // CacheStats returns the hits, misses and bytes of the result cache.
 func (n *Node) CacheStats() cache.Stats { return n.results.Stats() }
 
-// Leaves is CacheStats.
-//
-// Deprecated: use CacheStats.
-func (n *Node) Leaves() cache.Stats { return n.CacheStats() }
-
 // ProcessUsage returns the memory of the whole process: what shards have taken from the system, how much
 // of that nobody uses, and what the system counts as resident, now and at most.
 func (n *Node) ProcessUsage() []Usage {

@@ -120,9 +120,9 @@ func (n *Node) wakeHere(_ context.Context, req wakeRequest) (none, error) {
 	return none{}, nil
 }
 
-// wakeLeader makes one attempt at wakeCall. Before the cluster knows that call, the leader polls.
+// wakeLeader makes one attempt at wakeCall.
 func (u *maintenance) wakeLeader(req wakeRequest) error {
-	if len(req.Refreshes)+len(req.Sources) == 0 || u.n.cat.ClusterVersion() < catalog.VersionOfWakeUps {
+	if len(req.Refreshes)+len(req.Sources) == 0 {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(u.ctx, time.Second)
@@ -155,13 +155,12 @@ func (u *maintenance) reportSystemBases() {
 // VisitDueSources is for the upkeep of sources on the catalog's leader. It calls visit with each base that has had a source, if its
 // definitions or its system base have changed, or the time (ms) has come that visit has last returned for it.
 func (n *Node) VisitDueSources(visit func(*schema.Schema) (next int64)) {
-	mustPoll := n.cat.ClusterVersion() < catalog.VersionOfWakeUps
 	n.due.sources.Visit(n.latestClock(), func(base schema.BaseID) int64 {
 		sch := n.cat.BaseByID(base)
 		if !catalog.IsActive(sch) || !n.cat.HadSource(base) {
 			return deadline.Never
 		}
-		return min(visit(sch), dueIf(mustPoll))
+		return visit(sch)
 	})
 }
 

@@ -35,7 +35,7 @@ type Batch struct {
 	Whole bool
 	// Critical lets the batch pass when the disk is nearly full, because a deletion depends on it.
 	Critical bool
-	// Leaves is change.Header.Leaves. It is ignored before catalog.VersionOfHorizons.
+	// Leaves is change.Header.Leaves.
 	Leaves change.Mark
 
 	notBefore int64 // the earliest stamp of its commands, ms
@@ -100,47 +100,12 @@ func writeAllGroups(ctx context.Context, n *Node, sch *schema.Schema, ch *change
 
 // checkKnown refuses a change that a node of the previous release could not apply.
 func (n *Node) checkKnown(ch *change.Change) error {
-	var needed uint64
 	for _, part := range ch.Parts {
-		needed = max(needed, versionOfPart(part))
+		if u, ok := part.(*change.Upsert); ok && (u.Messages.Nulls.Len() > 0 || u.Messages.Nested != nil || u.Messages.AreVersions) {
+			return n.needVersion(catalog.VersionOfSafeDefaults)
+		}
 	}
-	return n.needVersion(needed)
-}
-
-// versionOfPart returns the first version of the cluster whose shards know a part; 0 if all do.
-func versionOfPart(part change.Part) uint64 {
-	u, isUpsert := part.(*change.Upsert)
-	t, isTrack := part.(*change.Track)
-	o, isObjects := part.(*change.Objects)
-	switch {
-	case isUpsert && (u.Messages.Nulls.Len() > 0 || u.Messages.Nested != nil || u.Messages.AreVersions):
-		return catalog.VersionOfSafeDefaults
-	case change.PreconditionOf(part) != nil:
-		return catalog.VersionOfPreconditions
-	case isObjects && o.If != change.Always:
-		return catalog.VersionOfConditions
-	case isTrack && t.Check != nil:
-		return catalog.VersionOfEventChecks
-	case isUpsert && u.Messages.Groups != nil:
-		return catalog.VersionOfGroupTraits
-	case isUpsert && u.Messages.MayRepeat:
-		return catalog.VersionOfHorizons
-	case change.HasAuthorships(part):
-		return catalog.VersionOfIdentity
-	case isTrack && t.NeedsSerials():
-		return catalog.VersionOfIdentity
-	case change.HasPositions(part):
-		return catalog.VersionOfPositions
-	case isTrack && t.Existing:
-		return catalog.VersionOfSends
-	case isUpsert && u.IntegerIDs != nil:
-		return catalog.VersionOfIntegerIDs
-	case change.NeedsOrder(part):
-		return catalog.VersionOfOrder
-	case isUpsert && u.OnlyNew:
-		return catalog.VersionOfOnlyNew
-	}
-	return 0
+	return nil
 }
 
 // splitMemories holds the memory in which writes are split.
@@ -212,9 +177,6 @@ func (n *Node) writeGroup(ctx context.Context, id groupID, sch *schema.Schema, c
 // encodeParts gives w the commands for each group's part, which may be nil, as many as its size needs. It may change parts. All
 // commands are encoded before any is sent, so that an error here leaves nothing written.
 func (n *Node) encodeParts(ctx context.Context, w *encodedWrite, groups []groupID, sch *schema.Schema, parts []*change.Change, batch Batch) error {
-	if n.cat.ClusterVersion() < catalog.VersionOfShares {
-		batch.Purpose = command.ForAnything
-	}
 	// This node's clock may have dated the events, so the leaders' stamps must not be earlier.
 	notBefore := batch.notBefore
 	if n.network != nil {

@@ -106,10 +106,6 @@ type Config struct {
 	// Peers it needs Alone: a member must not forget what it has acknowledged.
 	Recover bool
 	Lost    func(what string)
-	// MirrorParts has no effect.
-	//
-	// Deprecated: every group gives each part its second copy where an image replaces all older ones.
-	MirrorParts bool
 	// Siblings, if not nil, are the groups of the node, which store their shared parts together.
 	Siblings *sharedpart.Groups
 	// Disk guards the volume Dir lies on; groups of one data directory share

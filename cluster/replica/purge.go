@@ -39,7 +39,7 @@ func (p *purge) request(index uint64) bool {
 // for the leader. Writes go on meanwhile.
 func (g *Group) CutLog(ctx context.Context) error {
 	if members := g.members(); !g.replicated() {
-		// A replica alone writes a plain mark, which older programs know. If one has joined meanwhile, it may have the old log.
+		// A replica alone needs no cut mark. If one has joined meanwhile, it may have the old log.
 		if err := g.purgeAlone(ctx); err != nil || g.members() == members {
 			return err
 		}

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 	"text/tabwriter"
 	"time"
 
@@ -68,12 +67,9 @@ func (c *adminStatusCmd) show(ctx context.Context, io streams, status statusSour
 // exitCode passes over the alarm about few voters: a settled cluster with so few is as it was asked for, or is still being set up.
 // With --wait it also passes over those of live segments, triggers and backups: a receiver or a store that is away must not hold up an upgrade.
 func (c *adminStatusCmd) exitCode(st node.Status) int {
-	harmless := 0
+	harmless := st.AlarmKinds[node.AlarmFewVoters]
 	if c.Wait {
-		harmless = st.AlarmKinds[node.AlarmLive] + st.AlarmKinds[node.AlarmBackup]
-	}
-	if slices.ContainsFunc(st.Alarms, func(alarm string) bool { return strings.HasPrefix(alarm, node.FewVotersAlarm) }) {
-		harmless++
+		harmless += st.AlarmKinds[node.AlarmLive] + st.AlarmKinds[node.AlarmBackup]
 	}
 	if st.Removed || node.Unsettled(st) != "" || len(st.Alarms) > harmless {
 		return unwellCode(st)

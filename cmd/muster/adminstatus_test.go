@@ -27,9 +27,11 @@ func TestExitCodesOfTheStatus(t *testing.T) {
 		status, stop2 int
 		says          string
 	}{
-		"healthy":     {func(*node.Status) {}, exitOK, exitOK, "is settled"},
-		"a warning":   {func(st *node.Status) { st.Warnings = []string{"soon"} }, exitOK, exitOK, "warning: soon"},
-		"few voters":  {func(st *node.Status) { st.Alarms = []string{node.FewVotersAlarm} }, exitOK, exitOK, "is settled"},
+		"healthy":   {func(*node.Status) {}, exitOK, exitOK, "is settled"},
+		"a warning": {func(st *node.Status) { st.Warnings = []string{"soon"} }, exitOK, exitOK, "warning: soon"},
+		"few voters": {func(st *node.Status) {
+			st.Alarms, st.AlarmKinds = []string{"few"}, map[string]int{node.AlarmFewVoters: 1}
+		}, exitOK, exitOK, "is settled"},
 		"an alarm":    {func(st *node.Status) { st.Alarms = []string{"the clock"} }, exitUnwell, exitOK, "alarm: the clock"},
 		"n3 is down":  {func(st *node.Status) { st.Nodes[2].Up = false }, exitUnwell, exitUnwell, "not settled, such as meta: n3 is down"},
 		"n2 is down":  {func(st *node.Status) { st.Nodes[1].Up = false }, exitUnwell, exitOK, "n2 is down"},

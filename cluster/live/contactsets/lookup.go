@@ -137,19 +137,6 @@ func (l *Lookup) read(ctx context.Context, view *storage.View, row uint32) (Cont
 	return l.members(func(attr schema.AttrID) (int64, bool) { return view.Joined(attr, row) }, l.truths), nil
 }
 
-// Stored returns the sets of a contact that was read whole, with all conditions open.
-func Stored(sch *schema.Schema, c *eval.Contact) Contact {
-	added := make(map[schema.AttrID]int64, len(c.Lists))
-	for _, l := range c.Lists {
-		added[l.ID] = l.Value.I
-	}
-	l := Undecided(sch)
-	return l.members(func(attr schema.AttrID) (int64, bool) {
-		at, ok := added[attr]
-		return at, ok
-	}, l.before)
-}
-
 // members lists the sets that a contact is or may be in. added says when it was added to a static segment; truths is for the others.
 func (l *Lookup) members(added func(schema.AttrID) (int64, bool), truths []scalar.Tri) Contact {
 	c := Contact{Found: true}

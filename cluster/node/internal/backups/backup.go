@@ -37,8 +37,7 @@ type Keeper struct {
 	marked sync.Map // by location: the cluster whose id this node has left there
 	parts  sync.Map // by location: the *backup.Parts of this node's last backup
 
-	mu       sync.Mutex                       // guards the fields below
-	states   map[[2]string]catalog.StoreState // by node and location, while the cluster's version keeps them out of the catalog
+	mu       sync.Mutex // guards schedule
 	schedule scheduleState
 }
 

@@ -52,7 +52,7 @@ func (k *Keeper) checkBase(ctx context.Context, base string, store catalog.Backu
 		return diag.New(diag.Limit, diag.Span{}, "erasures go to %d stores of backups already, the most there can be", len(known.Stores)).
 			WithHint("one store can hold the backups of all bases; muster admin backup forget makes room once a store is deleted")
 	}
-	return k.host.NeedVersion(catalog.VersionOfRestores)
+	return nil
 }
 
 // takePointOf is TakePoint for the base with a name, or for all.

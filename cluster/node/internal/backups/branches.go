@@ -73,11 +73,11 @@ func (n *localNode) place() string {
 	return host + ":" + dir
 }
 
-// ensureRun begins the run of this process, unless it has one, or the cluster's version knows none.
+// ensureRun begins the run of this process, unless it has one.
 func (k *Keeper) ensureRun(ctx context.Context) (err error) {
 	k.watch.beginning.Lock()
 	defer k.watch.beginning.Unlock()
-	if !k.watch.hasRun && k.cat.ClusterVersion() >= catalog.VersionOfBranches {
+	if !k.watch.hasRun {
 		err = k.beginRun(ctx, "")
 		k.watch.hasRun = err == nil
 	}
@@ -172,9 +172,6 @@ func (k *Keeper) LeaveStores(ctx context.Context) {
 
 // watchStores calls joinStore for some of the stores that this server has made backups in.
 func (k *Keeper) watchStores(ctx context.Context, chosen func(location string) bool) {
-	if k.cat.ClusterVersion() < catalog.VersionOfBranches {
-		return
-	}
 	for _, s := range k.cat.Backups().Stores {
 		if !k.isOwnNode(s.Node) || !chosen(s.Location) {
 			continue
@@ -233,7 +230,7 @@ func (k *Keeper) ForgetBranch(ctx context.Context, location, id string) error {
 
 // continueHistory makes a restored database the successor of the branches that it has applied, so that its first backup is no fork.
 func (rs *Restorer) continueHistory(ctx context.Context, stored storedLedger) error {
-	if len(stored.History) == 0 || stored.ForeignSalt != "" || rs.cat.ClusterVersion() < catalog.VersionOfBranches {
+	if len(stored.History) == 0 || stored.ForeignSalt != "" {
 		return nil
 	}
 	const runsAtOnce = 256
@@ -243,12 +240,4 @@ func (rs *Restorer) continueHistory(ctx context.Context, stored storedLedger) er
 		}
 	}
 	return rs.beginRun(ctx, "")
-}
-
-// needVersion finishes an upgrade that the database had finished since its backup.
-func (rs *Restorer) needVersion(ctx context.Context, version uint64) error {
-	if rs.cat.ClusterVersion() >= version {
-		return nil
-	}
-	return rs.member.Finalize(ctx)
 }

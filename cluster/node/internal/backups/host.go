@@ -129,6 +129,3 @@ func newLocalNode(cfg Config, host Host) *localNode {
 		router: cfg.Member.Router(),
 	}
 }
-
-// knowsTombstones says whether the cluster's version lets tombstones and suppressions be written.
-func (n *localNode) knowsTombstones() bool { return n.cat.ClusterVersion() >= catalog.VersionOfOrder }

@@ -33,7 +33,7 @@ func (n *localNode) addToBackups(ctx context.Context, more catalog.Backups) erro
 // RecordErasure enters contacts into the ledger, once their groups are rid of them. Each also gets an entry for its tombstone,
 // which a backup needs even if it is older than the contact.
 func (k *Keeper) RecordErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
-	hasTombstones := k.knowsTombstones() && !catalog.IsAnnex(sch.Name)
+	hasTombstones := !catalog.IsAnnex(sch.Name)
 	return k.Record(ctx, func(salt backup.Salt) (entries backup.Ledger) {
 		for _, id := range ids {
 			entry := salt.NewErasure(uint32(sch.LedgerID()), id)

@@ -74,7 +74,7 @@ const stagedPieceBytes = 512 << 10
 
 // RestoreOnline returns when the base serves. After an error there is none, unless the error says that the outcome is unknown.
 func (rs *Restorer) RestoreOnline(ctx context.Context, job OnlineRestore) (RestoredBase, error) {
-	if err := cmp.Or(rs.host.SyncCatalog(ctx), rs.host.NeedVersion(catalog.VersionOfRestores)); err != nil {
+	if err := rs.host.SyncCatalog(ctx); err != nil {
 		return RestoredBase{}, err
 	}
 	if err := rs.online.begin(); err != nil {
@@ -114,9 +114,7 @@ func (o *onlineRestore) run(ctx context.Context) error {
 	}
 	o.online.set(begun.Base)
 	defer o.cleanUp(begun.Base)
-	if o.cat.ClusterVersion() >= catalog.VersionOfKeyTypes {
-		o.source.cat.MigrateKeyTypes()
-	}
+	o.source.cat.MigrateKeyTypes()
 	o.rebased = o.source.cat.Rebased(o.source.base, begun)
 	o.target = o.rebased.BaseByID(begun.Base)
 	o.protector = o.newProtector(begun.Base)

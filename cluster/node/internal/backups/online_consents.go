@@ -51,7 +51,7 @@ func (o *onlineRestore) refusalsInBackup() refusalTables {
 
 func (o *onlineRestore) compareConsents(ctx context.Context) (err error) {
 	restored := o.cat.BaseByID(o.target.Base)
-	if o.original == nil || !hasChannels(restored) || o.isComplete() || o.cat.ClusterVersion() < catalog.VersionOfChoices {
+	if o.original == nil || !hasChannels(restored) || o.isComplete() {
 		return nil
 	}
 	o.consents, err = o.host.CompareConsents(ctx, o.original, restored, o.refusalsInBackup().named)

@@ -72,8 +72,7 @@ func (o *onlineRestore) ownHistory() branch.History {
 
 // presentProtections returns those that the tenant has here and now, but for its refusals.
 func (o *onlineRestore) presentProtections() []catalog.Protection {
-	// During an upgrade a protection can only stop a restore, and a copy takes none away.
-	if o.original == nil || o.replaces == 0 && o.cat.ClusterVersion() < catalog.VersionOfProtections {
+	if o.original == nil {
 		return nil
 	}
 	present := o.cat.Protections(o.original.Base)

@@ -51,9 +51,8 @@ func (o *onlineRestore) findOriginal() error {
 // identity returns the id of the new base, unless it keeps that of the backup, and its numbers in the ledger of erasures.
 func (o *onlineRestore) identity() (catalog.TenantID, schema.Lineage) {
 	from := o.source.base
-	// The number of a base from before random ids is a counter, which a restored server or another one hands out again.
-	isNumberFree := o.cat.Successor(from.LedgerID()) == nil &&
-		(from.LedgerID() < o.cat.NextBase() || o.cat.ClusterVersion() >= catalog.VersionOfProtections)
+	// The number of a base from before random ids is a counter, so another base may have it here.
+	isNumberFree := o.cat.Successor(from.LedgerID()) == nil
 	switch {
 	case o.replaces != 0:
 		return "", lineageOf(o.cat, o.original)

@@ -33,9 +33,6 @@ func (rs *Restorer) replayRevocations(ctx context.Context, later []catalog.Prote
 func (rs *Restorer) replaySpentTokens(ctx context.Context, later []catalog.Protection) error {
 	for _, spent := range rs.cat.SpentLater(later) {
 		cmd := &catalog.Command{Op: catalog.OpKeepProtection, Protection: &spent}
-		if err := rs.needVersion(ctx, cmd.NeedsVersion()); err != nil {
-			return err
-		}
 		if err := rs.host.ProposeCatalog(ctx, cmd); err != nil {
 			return err
 		}

@@ -19,7 +19,7 @@ import (
 // keepChannelTable gives a channel its table of refusals, even if it was dropped. Another backup may bring the channel back, and the
 // ledger must then have the refusals for all channels under its name too.
 func (pr *protector) keepChannelTable(ctx context.Context, sch *schema.Schema, p catalog.Protection) error {
-	if sch.Refusals(p.Name) != 0 || pr.cat.ClusterVersion() < catalog.VersionOfProtections {
+	if sch.Refusals(p.Name) != 0 {
 		return nil
 	}
 	return pr.propose(ctx, catalog.ChangeOfRefusals(p.Name, nil))
@@ -30,9 +30,6 @@ func (pr *protector) keepChannelTable(ctx context.Context, sch *schema.Schema, p
 func (pr *protector) keepChannel(ctx context.Context, sch *schema.Schema, p catalog.Protection) error {
 	if p.Dropped || p.Channel == nil || pr.closed[p.Name] || pr.hasChannel(sch, p) {
 		return nil
-	}
-	if pr.cat.ClusterVersion() < catalog.VersionOfProtections {
-		return pr.propose(ctx, p) // it names the channel
 	}
 	if missing := p.ReadsMissingFrom(sch); len(missing) > 0 {
 		return pr.closeChannel(ctx, sch, p, describeReads(missing))

@@ -8,7 +8,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/engine/incremental/transition"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -51,8 +50,14 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	if err := rs.needVersion(ctx, catalog.VersionOfProtections); err != nil {
-		return err
+	// The database may have finished its upgrade since the backup.
+	needsNewer := func(p catalog.Protection) bool {
+		return (&catalog.Command{Protection: &p}).NeedsVersion() > rs.cat.ClusterVersion()
+	}
+	if slices.ContainsFunc(all, needsNewer) {
+		if err := rs.member.Finalize(ctx); err != nil {
+			return err
+		}
 	}
 	later := byTenant(all)
 	if err := rs.replayRevocations(ctx, later[catalog.ServerTenant]); err != nil {
@@ -68,11 +73,6 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 			return err
 		}
 		pr := rs.newProtector(sch.Base)
-		if slices.ContainsFunc(own, pr.lacksKeys) {
-			if err := rs.needVersion(ctx, catalog.VersionOfRevocations); err != nil {
-				return err
-			}
-		}
 		if err := pr.keepInFolder(ctx, own); err != nil {
 			return fmt.Errorf("repeat the unsubscribes, masks and pauses that base %s got after the backup: %w", sch.Name, err)
 		}
@@ -146,10 +146,6 @@ func creationOrder(p catalog.Protection) uint64 {
 }
 
 func (pr *protector) propose(ctx context.Context, p catalog.Protection) error {
-	if pr.cat.ClusterVersion() < catalog.VersionOfProtections {
-		return diag.New(diag.Conflict, diag.Span{}, "the restore would undo a later change of the %s %s", p.Kind, phrase.Name(p.Name)).
-			WithHint("nothing was changed; finalize the upgrade of the cluster, after which a restore keeps such changes")
-	}
 	return pr.catalogHost.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpKeepProtection, Base: pr.base, Protection: &p, Operation: silentReplay()})
 }
 

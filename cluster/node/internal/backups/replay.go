@@ -107,11 +107,6 @@ func (rs *Restorer) replayErasedBases(ctx context.Context, later backup.Ledger) 
 		if sch == nil || rs.cat.CreatedAt(sch.Base) != e.Time() {
 			continue
 		}
-		if rs.cat.ClusterVersion() < catalog.VersionOfTenants { // the database had finished its upgrade since the backup
-			if err := rs.member.Finalize(ctx); err != nil {
-				return err
-			}
-		}
 		if err := rs.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpDropBase, Name: sch.Name, Base: sch.Base}); err != nil {
 			return fmt.Errorf("drop the base %s, which was erased after the backup: %w", sch.Name, err)
 		}
@@ -122,11 +117,6 @@ func (rs *Restorer) replayErasedBases(ctx context.Context, later backup.Ledger) 
 
 // replayTombstones repeats the tombstones and the changes of suppressions among the entries of one base, in the order of their times.
 func (rs *Restorer) replayTombstones(ctx context.Context, sch *schema.Schema, salt backup.Salt, entries []backup.Erasure) error {
-	if len(entries) > 0 && !rs.knowsTombstones() { // the database had finished its upgrade since the backup
-		if err := rs.member.Finalize(ctx); err != nil {
-			return err
-		}
-	}
 	slices.SortStableFunc(entries, func(a, b backup.Erasure) int { return cmp.Compare(a.Time(), b.Time()) })
 	for some := range slices.Chunk(entries, tombstonesAtOnce) {
 		tombstones := &change.Tombstones{}
@@ -191,7 +181,7 @@ func (rs *Restorer) replayIn(ctx context.Context, sch *schema.Schema, q erasedQu
 func (rs *Restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
 	for some := range slices.Chunk(ids, erasuresAtOnce) {
 		part := &change.Delete{}
-		if rs.knowsTombstones() && !catalog.IsAnnex(sch.Name) {
+		if !catalog.IsAnnex(sch.Name) {
 			// The tombstones get the ids of the messages that the backup has, and keep the times that the ledger has given them.
 			part.Tombstone = change.LastingTombstone
 			part.Times = make([]int64, len(some))

@@ -19,7 +19,7 @@ import (
 // describeHeirs returns a warning, or "" if there are none. It must precede the replay, which erases former ids.
 func (rs *Restorer) describeHeirs(ctx context.Context, sch *schema.Schema, salt backup.Salt, entries []backup.Erasure) (string, error) {
 	system := rs.cat.Annex(sch.Base)
-	if system == nil || rs.cat.ClusterVersion() < catalog.VersionOfProtections { // older nodes lack the call
+	if system == nil {
 		return "", nil
 	}
 	q := queryOfErased(system.Base, salt, entries)

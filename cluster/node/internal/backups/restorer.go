@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/backup"
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/placement"
 	"github.com/musterdb/muster/cluster/internal/branch"
 	"github.com/musterdb/muster/cluster/internal/durable"
@@ -280,9 +279,6 @@ func (rs *Restorer) removeFiles() error {
 // branchFeeds starts a new branch in every feed. The transition numbers after the backup may have been given out before, for other
 // transitions. A subscriber's position from that lost future is then refused instead of being misread.
 func (rs *Restorer) branchFeeds(ctx context.Context) error {
-	if rs.cat.ClusterVersion() < catalog.VersionOfCauses { // older feeds have no branches
-		return nil
-	}
 	return rpc.ForGroups(rpc.AllGroups[:metaGroup], func(_ int, id groupID) error {
 		_, err := branchCall.Call(ctx, rs.router, id, none{})
 		return err

@@ -23,10 +23,7 @@ import (
 // all nodes, and is an alarm until a retry succeeds.
 
 const (
-	writeLedgerCall rpc.NodeCall[ledgerRequest, none]       = "carry-erasures"
-	storeStateCall  rpc.NodeCall[catalog.BackupStore, none] = "store-news"
-	// storeLedgerCall is how releases without writeLedgerCall have a node write to all its stores.
-	storeLedgerCall rpc.NodeCall[none, none] = "store-ledger"
+	writeLedgerCall rpc.NodeCall[ledgerRequest, none] = "carry-erasures"
 
 	ledgerTimeout   = 5 * time.Second // an erasure waits no longer for the stores
 	writerHeadStart = 2 * time.Second // after that the other nodes try beside the writer
@@ -45,59 +42,15 @@ type ledgerRequest struct {
 
 func (k *Keeper) serveStores() {
 	writeLedgerCall.Handle(k.router, func(ctx context.Context, q ledgerRequest) (none, error) { return none{}, k.writeLedgerHere(ctx, q) })
-	storeStateCall.Handle(k.router, func(_ context.Context, update catalog.BackupStore) (none, error) {
-		k.mu.Lock()
-		defer k.mu.Unlock()
-		if k.states == nil {
-			k.states = map[[2]string]catalog.StoreState{}
-		}
-		key := [2]string{update.Node, update.Location}
-		k.states[key] = k.states[key].With(update.StoreState)
-		return none{}, nil
-	})
-	storeLedgerCall.Handle(k.router, func(ctx context.Context, _ none) (_ none, err error) {
-		if err := k.host.SyncCatalog(ctx); err != nil {
-			return none{}, err
-		}
-		for _, s := range k.stores() {
-			if size := len(k.cat.Backups().Ledger); s.Node == k.id && s.Has < size {
-				err = errors.Join(err, k.writeLedgerHere(ctx, ledgerRequest{Writer: s.Node, Location: s.Location, From: s.Has, To: size}))
-			}
-		}
-		return none{}, err
-	})
-}
-
-func (k *Keeper) catalogHasStoreStates() bool {
-	return k.cat.ClusterVersion() >= catalog.VersionOfStoreStates
 }
 
 // stores returns the stores of the database with what is known of them.
-func (k *Keeper) stores() []catalog.BackupStore {
-	all := slices.Clone(k.cat.Backups().Stores)
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for i, s := range all {
-		all[i].StoreState = k.states[[2]string{s.Node, s.Location}].With(s.StoreState)
-	}
-	return all
-}
+func (k *Keeper) stores() []catalog.BackupStore { return k.cat.Backups().Stores }
 
 // noteStore records an update of a store's state for all nodes.
 func (k *Keeper) noteStore(ctx context.Context, s catalog.BackupStore, update catalog.StoreState) error {
 	s.StoreState = update
-	if k.catalogHasStoreStates() {
-		return k.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpChangeStore, Store: &catalog.StoreChange{BackupStore: s}})
-	}
-	// Until the upgrade is finalized the catalog cannot hold the state, so each node is sent it to keep in memory.
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
-	defer cancel()
-	var wg sync.WaitGroup
-	for _, node := range k.member.NodesNotDown() {
-		wg.Go(func() { _, _ = storeStateCall.Call(ctx, k.router, node, s) }) // one that misses it gets the next update
-	}
-	wg.Wait()
-	return nil
+	return k.host.ProposeCatalog(ctx, &catalog.Command{Op: catalog.OpChangeStore, Store: &catalog.StoreChange{BackupStore: s}})
 }
 
 func (n *localNode) isOwnNode(node string) bool {
@@ -121,7 +74,7 @@ func (k *Keeper) sendErasures(ctx context.Context, limit time.Duration, chosen f
 			switch {
 			case err == nil && s.Lacks():
 				k.cfg.Logger.Info("the erasures have reached a store of backups", "store", s.Location)
-			case err != nil && s.Needs == size && k.catalogHasStoreStates():
+			case err != nil && s.Needs == size:
 				return // it is known
 			case err != nil:
 				k.cfg.Logger.Warn("an erasure has not reached a store of backups; until it does, a restore from there brings the contact back", "store", s.Location, "err", err)
@@ -189,10 +142,6 @@ func (k *Keeper) callWriteLedger(ctx context.Context, node string, q ledgerReque
 	err := ctx.Err()
 	if err == nil {
 		_, err = writeLedgerCall.Call(ctx, k.router, node, q)
-	}
-	// During an upgrade the writer may run a release that knows only the older call.
-	if err != nil && node == q.Writer && node != k.id && !k.catalogHasStoreStates() {
-		_, err = storeLedgerCall.Call(ctx, k.router, node, none{})
 	}
 	if err != nil && k.marker.InCluster() {
 		return fmt.Errorf("on %s: %w", k.member.NameOf(node), err)
@@ -277,9 +226,7 @@ func (k *Keeper) maintainStores(ctx context.Context) {
 	if k.router.Leads(k.host.Replica(metaGroup)) {
 		k.sendProtections(ctx, func(s catalog.BackupStore) bool { return !isWell(s) })
 		// A restored copy has more of the ledger than it knows its original's stores to have. Until it erases, that is no alarm.
-		_ = k.sendErasures(ctx, maintainEvery, func(s catalog.BackupStore) bool {
-			return k.isOwnNode(s.Node) || s.Lacks() || !k.catalogHasStoreStates()
-		})
+		_ = k.sendErasures(ctx, maintainEvery, func(s catalog.BackupStore) bool { return k.isOwnNode(s.Node) || s.Lacks() })
 	}
 }
 

@@ -58,7 +58,7 @@ type Losses struct {
 // Membership is what a node must know of its cluster before it can read the catalog.
 type Membership struct {
 	Cluster   string                   `json:"cluster"`
-	Name      string                   `json:"name,omitempty"` // the node's; the previous release did not write it
+	Name      string                   `json:"name,omitempty"` // the node's; an old folder may lack it
 	Replicas  [placement.Groups]string `json:"replicas"`       // the ids of those in this folder, by group
 	Addresses map[string]string        `json:"addresses"`      // by node; replaced, never changed
 }

@@ -24,7 +24,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// These calls need catalog.VersionOfMailLife.
 const (
 	claimsCall      rpc.GroupCall[claimsRequest, []byte]                   = "guard-claims"
 	recentMailsCall rpc.GroupCall[recentMailsRequest, []guard.RecentMails] = "guard-recent-mails"

@@ -14,7 +14,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// awaitSendersCall needs catalog.VersionOfCampaigns.
 const awaitSendersCall rpc.CatalogCall[campaignName, none] = "await-campaign-senders"
 
 type campaignName struct {

@@ -122,9 +122,7 @@ func (d *Manager) hasGuards(base schema.BaseID) bool {
 }
 
 // mayHaveLedgers says whether a base's shards may have a ledger. They may even without triggers: the mails on a channel outlast them.
-func (d *Manager) mayHaveLedgers(base schema.BaseID) bool {
-	return d.cat.HadTriggers(base) && d.cat.ClusterVersion() >= catalog.VersionOfGuards
-}
+func (d *Manager) mayHaveLedgers(base schema.BaseID) bool { return d.cat.HadTriggers(base) }
 
 // GuardSummaries counts what waits and what was held back, by the ids of a base's triggers.
 func (d *Manager) GuardSummaries(ctx context.Context, sch *schema.Schema) (map[uint64]guard.Summary, error) {

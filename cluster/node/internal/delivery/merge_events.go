@@ -21,7 +21,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// waitingEventsCall needs catalog.VersionOfEventTriggers.
 const waitingEventsCall rpc.GroupCall[waitingEventsRequest, waitingEvents] = "guard-waiting-events"
 
 // inheritedAtOnce is how many events one command gives to the target of a merge.
@@ -46,7 +45,7 @@ type waitingEvents struct {
 	KeyOffsets map[uint64]int64 // of Unread, by their numbers
 }
 
-// leaveCall applies a departure. It needs catalog.VersionOfIdentity.
+// leaveCall applies a departure.
 const leaveCall rpc.GroupCall[leaveRequest, leavingEvents] = "guard-leave"
 
 type leaveRequest struct {

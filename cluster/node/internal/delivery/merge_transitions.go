@@ -14,7 +14,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// These calls need catalog.VersionOfMailLife.
 const (
 	waitingTransitionsCall rpc.GroupCall[ledgerRequest, []uint64] = "guard-waiting-transitions"
 	noteInheritedCall      rpc.CatalogCall[ledgerRequest, none]   = "note-inherited"
@@ -23,7 +22,7 @@ const (
 // CarryTransitions gives the target of a merge what waits for the source in triggers on segments. It follows CarryMails once the target
 // has all data, and may be repeated.
 func (d *Manager) CarryTransitions(ctx context.Context, sch *schema.Schema, source, target string) error {
-	if !d.hasGuards(sch.Base) || d.cat.ClusterVersion() < catalog.VersionOfMailLife {
+	if !d.hasGuards(sch.Base) {
 		return nil
 	}
 	move := newEventMove(d, sch, target, guard.Departure{Contact: source, All: true})

@@ -11,7 +11,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// guardPreviewCall needs catalog.VersionOfAlterTrigger.
 const guardPreviewCall rpc.GroupCall[previewRequest, guard.Preview] = "guard-preview"
 
 // previewRequest asks what a change would do to a trigger's ledger in one group. Its fields travel between nodes.

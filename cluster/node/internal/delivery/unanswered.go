@@ -13,7 +13,6 @@ import (
 
 // The ledgers keep the unanswered mails of a campaign through changes of its time; see guard.CampaignSettings.
 
-// unansweredCall needs catalog.VersionOfUnanswered.
 const unansweredCall rpc.GroupCall[ledgerRequest, []guard.Key] = "guard-unanswered"
 
 func unansweredHere(ctx context.Context, g fsm.Replica, q ledgerRequest) ([]guard.Key, error) {
@@ -24,7 +23,7 @@ func unansweredHere(ctx context.Context, g fsm.Replica, q ledgerRequest) ([]guar
 // eachUnanswered calls do for each channel of a rescheduled campaign, and for all its shards at once.
 func (d *Manager) eachUnanswered(c *catalog.Campaign, do func(group groupID, queue uint64) error) error {
 	sch := d.cat.BaseByID(c.Base)
-	if sch == nil || c.Plan <= 1 || c.Claims == 0 || d.cat.ClusterVersion() < catalog.VersionOfUnanswered {
+	if sch == nil || c.Plan <= 1 || c.Claims == 0 {
 		return nil
 	}
 	for _, channel := range c.Channels {

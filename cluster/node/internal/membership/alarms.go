@@ -31,9 +31,6 @@ func AlarmKinds() []string {
 	return []string{AlarmNodeDown, AlarmLink, AlarmDisk, AlarmMemory, AlarmClock, AlarmReplica, AlarmNoLeader, AlarmFewVoters, AlarmIdentity, AlarmLive, AlarmBackup, AlarmCertificate, AlarmOther}
 }
 
-// FewVotersAlarm is how the alarm of the kind AlarmFewVoters begins. The previous release names no kinds.
-const FewVotersAlarm = "these groups have fewer than 3 voters"
-
 // raise adds alarms of one kind to a status.
 func raise(st *Status, kind string, alarms ...string) {
 	if len(alarms) > 0 {
@@ -89,6 +86,6 @@ func raiseAlarms(st *Status) {
 		raise(st, AlarmNoLeader, "these groups have no leader: "+listing.Names(leaderless))
 	}
 	if len(fragile) > 0 {
-		raise(st, AlarmFewVoters, FewVotersAlarm+", and stop if one fails: "+listing.Names(fragile))
+		raise(st, AlarmFewVoters, "these groups have fewer than 3 voters, and stop if one fails: "+listing.Names(fragile))
 	}
 }

@@ -70,15 +70,13 @@ type capacityMonitor struct {
 
 func (cm *capacityMonitor) read() capacity { return *cmp.Or(cm.last.Load(), &capacity{}) }
 
-// capacityOf returns the capacity of a node, which may be this one. The previous release reports only what it is short of.
+// capacityOf returns the capacity of a node, which may be this one.
 func (cm *capacityMonitor) capacityOf(node string) capacity {
 	switch h := cm.node.health.reports.get(node); {
 	case node == cm.node.id:
 		return cm.read()
 	case !h.up:
 		return capacity{}
-	case !h.Copes:
-		return capacity{Low: h.Short, Short: h.Short, Resting: h.Short.any()}
 	default:
 		return h.Room
 	}
@@ -342,18 +340,8 @@ func (cm *capacityMonitor) ownShortage(id groupID, g *replica.Group, s shortage)
 
 // othersShortage is the error of a leader that has capacity while too many of its followers have none, or nil.
 func (cm *capacityMonitor) othersShortage(t *placement.Table, id groupID, g *replica.Group) error {
-	someShort := false
-	for _, r := range t.Groups[id].Replicas {
-		s := cm.capacityOf(r.Node).Short
-		if r.Node == cm.node.id || !s.any() {
-			continue
-		}
-		someShort = true
-		if !cm.node.health.reports.get(r.Node).Copes && r.Role != placement.Leaving { // the previous release takes whatever is committed
-			return s.refusal(t.NameOf(r.Node))
-		}
-	}
-	if !someShort {
+	isOtherShort := func(r placement.Replica) bool { return r.Node != cm.node.id && cm.capacityOf(r.Node).Short.any() }
+	if !slices.ContainsFunc(t.Groups[id].Replicas, isOtherShort) {
 		return nil
 	}
 	if others := cm.otherVoters(id, g); others.short != "" && 1+others.withCapacity+others.returning < others.majority {

@@ -64,17 +64,6 @@ func (n *Member) Room() Room {
 	return out
 }
 
-// shortageForOlderRelease is what the previous release is told. Its leaders refuse writes while any replica is short, so they do not hear of a
-// shortage that has made all replicas withdraw.
-func (cm *capacityMonitor) shortageForOlderRelease(r capacity) shortage {
-	for _, g := range cm.node.replicasOf(rpc.AllGroups[:metaGroup]) {
-		if !g.Withdrawn() {
-			return r.Short
-		}
-	}
-	return shortage{}
-}
-
 // describe adds the alarms and warnings about the capacity of a node to a status.
 func (r capacity) describe(st *Status, s *NodeStatus) {
 	var disk, memory string

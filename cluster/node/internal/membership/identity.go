@@ -141,12 +141,8 @@ func (me *identity) verifyEncoded(ctx context.Context, node, encoded string) err
 	return me.verifyPeer(ctx, node, c)
 }
 
-// verifyPeer refuses a member that is a second process under one id, or that must learn of its rollback before it takes part. A node of
-// the previous release has an empty card.
+// verifyPeer refuses a member that is a second process under one id, or that must learn of its rollback before it takes part.
 func (me *identity) verifyPeer(ctx context.Context, node string, c nodeCard) error {
-	if c.Run == "" {
-		return nil
-	}
 	if err := me.acceptRun(ctx, node, c); err != nil {
 		return err
 	}
@@ -197,13 +193,12 @@ func (me *identity) acceptRun(ctx context.Context, node string, c nodeCard) erro
 	return nil
 }
 
-// otherRunAt says whether a node answers at an address, in another run than one. The previous release knows no runs and no greeting,
-// but accepts a connection only under its own id.
+// otherRunAt says whether a node answers at an address, in another run than one.
 func (me *identity) otherRunAt(ctx context.Context, address, node, run string) bool {
 	ctx, cancel := context.WithTimeout(ctx, challengeTimeout)
 	defer cancel()
 	answer, err := peer.CallAt[greeting, greeting](ctx, me.node.network, address, node, greetCall, greeting{Node: me.node.id, Card: me.cardFor(""), Challenge: true})
-	return peer.NotServed(err) || err == nil && answer.Card.Run != run
+	return err == nil && answer.Card.Run != run
 }
 
 func (me *identity) noteCopy(node string, second nodeCard, original string) {

@@ -66,14 +66,6 @@ func (n *Member) self() placement.Node {
 	return placement.Node{ID: n.id, Name: c.Name, Address: c.Address, Zone: c.Zone}
 }
 
-// storedZone returns what the placement may have of a zone: nothing while a node of the previous release could read it.
-func (n *Member) storedZone(zone string) string {
-	if n.cat.ClusterVersion() < catalog.VersionOfZones {
-		return ""
-	}
-	return zone
-}
-
 // handleGuestCalls registers the calls that come by address, before the peer port opens.
 func (e *bootstrap) handleGuestCalls() {
 	n := e.node
@@ -150,7 +142,7 @@ func (e *bootstrap) awaitCluster(began time.Time, hasData bool) error {
 		if through := e.joinAddresses(); len(through) > 0 && !hasData {
 			address := through[i%len(through)]
 			err := e.joinAt(n.running, address)
-			// A leader of the previous release does not know Replace, and refuses until an operator has removed the member.
+			// A replacement may be refused only for now, as while too few other nodes are up.
 			refused, ok := errors.AsType[*diag.Error](err)
 			final := ok && refused.Code == diag.Invalid && !c.Replace
 			if err == nil || final {
@@ -260,7 +252,6 @@ func (e *bootstrap) addNode(ctx context.Context, req joinRequest) (w joinRespons
 				return err
 			}
 		}
-		req.Node.Zone = n.storedZone(req.Node.Zone)
 		err := t.Join(req.Node)
 		w.Member = datadir.Membership{Cluster: t.Cluster, Name: t.NameOf(req.Node.ID), Addresses: datadir.AddressesOf(t)}
 		w.Member.Replicas[metaGroup] = req.Node.ID
@@ -312,13 +303,12 @@ func (e *bootstrap) found(ctx context.Context, voters int, force bool) (string, 
 	case t != nil:
 		return "", diag.New(diag.Exists, diag.Span{}, "the node is in the cluster %s already", t.Cluster).WithHint("`muster admin status` shows it")
 	}
-	if err := cmp.Or(CheckVoters(voters), n.identity.mayLeaveCaller(force), n.host.NeedVersion(cmd.NeedsVersion())); err != nil {
+	if err := cmp.Or(CheckVoters(voters), n.identity.mayLeaveCaller(force)); err != nil {
 		return "", err
 	}
 	// A marker that an interrupted attempt has written keeps its cluster id.
 	t := placement.New(cmp.Or(n.marker.ClusterID(), uuid.NewString()), voters, n.self())
 	t.Revision = 1
-	t.Nodes[0].Zone = n.storedZone(t.Nodes[0].Zone)
 	cmd.Placement = t
 	err := n.marker.Update(func(m *datadir.Marker) {
 		m.Member = &datadir.Membership{Cluster: t.Cluster, Name: t.Nodes[0].Name, Replicas: datadir.ReplicasOn(t, n.id), Addresses: datadir.AddressesOf(t)}

@@ -99,7 +99,7 @@ func (ph *peerHealth) chooseRelays() {
 		candidates := append([]string{before[node]}, nodes...)
 		if i := slices.IndexFunc(candidates, func(relay string) bool {
 			r := ph.reports.get(relay)
-			return relay != node && before[relay] == "" && r.up && r.Copes && r.reaches(node)
+			return relay != node && before[relay] == "" && r.up && r.reaches(node)
 		}); i >= 0 {
 			next[node] = candidates[i]
 		}

@@ -59,7 +59,7 @@ func whyNeeded(st Status, g GroupStatus, node string) string {
 		if r.Node == node {
 			continue
 		}
-		if why := whyUnfit(st, g, r); why != "" {
+		if why := whyUnfit(st, r); why != "" {
 			unfit = append(unfit, why)
 		} else {
 			fit = append(fit, r.Node)
@@ -84,7 +84,7 @@ func whyNeeded(st Status, g GroupStatus, node string) string {
 }
 
 // whyUnfit says why a voter cannot be counted on, or nothing.
-func whyUnfit(st Status, g GroupStatus, r ReplicaStatus) string {
+func whyUnfit(st Status, r ReplicaStatus) string {
 	i := slices.IndexFunc(st.Nodes, func(m NodeStatus) bool { return m.Name == r.Node })
 	switch {
 	case i < 0 || !st.Nodes[i].Up:
@@ -93,14 +93,13 @@ func whyUnfit(st Status, g GroupStatus, r ReplicaStatus) string {
 		return "the replica on " + r.Node + " has stopped"
 	case st.Nodes[i].Short != "":
 		return r.Node + " is short of " + st.Nodes[i].Short
-	case r.Behind || g.Pending == "catching up on "+r.Node: // the previous release says only the second
+	case r.Behind:
 		return r.Node + " has not caught up"
 	}
 	return ""
 }
 
-// Unsettled says what keeps a cluster from being settled, or nothing. It also judges the status of the previous release, which calls a
-// cluster settled while a voter is down.
+// Unsettled says what keeps a cluster from being settled, or nothing.
 func Unsettled(st Status) string {
 	switch pending := unsettledGroups(st); {
 	case len(pending) > 0:
@@ -117,7 +116,7 @@ func unsettledGroups(st Status) (pending []string) {
 		why := g.Pending
 		for _, r := range g.Replicas {
 			if r.Voter && why == "" && st.Cluster != "" {
-				why = whyUnfit(st, g, r)
+				why = whyUnfit(st, r)
 			}
 		}
 		if why != "" {

@@ -49,8 +49,6 @@ type Host interface {
 	ProposeCatalog(ctx context.Context, cmd *catalog.Command) error
 	// ProposeCatalogAsLeader fails instead of forwarding, so that a deposed leader cannot overwrite the work of its successor.
 	ProposeCatalogAsLeader(ctx context.Context, cmd *catalog.Command) error
-	// NeedVersion refuses what needs a version of the cluster that it does not have yet.
-	NeedVersion(version uint64) error
 	// RaiseVersion brings the catalog and all groups to a version of the cluster.
 	RaiseVersion(ctx context.Context, version uint64) error
 

@@ -24,7 +24,7 @@ const calledWithin = 5 * time.Second
 // misdial is the call of a member of a cluster that was meant for another node.
 type misdial struct {
 	cluster string
-	caller  nodeCard // empty if it runs the previous release
+	caller  nodeCard // empty if only the marker remembers the call
 	at      time.Time
 }
 

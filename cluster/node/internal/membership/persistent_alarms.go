@@ -13,7 +13,6 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/listing"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/replica"
-	"github.com/musterdb/muster/cluster/transport/peer"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -86,7 +85,6 @@ func (me *identity) clearAlarms(ctx context.Context, op Operation) (string, erro
 	for _, dryRun := range []bool{true, false} {
 		for _, node := range nodes {
 			switch _, err := clearCall.Call(ctx, n.router, node, clearRequest{op.Force, dryRun}); {
-			case peer.NotServed(err): // the previous release has no such alarms
 			case rpc.Misrouted(err):
 				return "", diag.New(diag.Unavailable, diag.Span{}, "%s does not answer, so its alarms cannot be cleared", n.NameOf(node)).
 					WithHint("start it, or name the node whose alarms are to be cleared")
@@ -145,7 +143,7 @@ func (n *Member) NotErasedAside(ctx context.Context, groups []groupID) error {
 // alarms returns the alarms that the nodes have reported of themselves, and those about zones.
 func (me *identity) alarms(t *placement.Table) (alarms []string) {
 	var zoneless []string
-	t = t.Clone() // with the zones as they are reported: the catalog has none before an upgrade is final
+	t = t.Clone() // with the zones as they are reported, which the catalog follows a moment later
 	for i, m := range t.Nodes {
 		h := me.node.health.stateOf(m.ID)
 		t.Nodes[i].Zone = h.zone(m)

@@ -137,7 +137,7 @@ func (pl *placer) followAddresses(t *placement.Table) error {
 	for i := range t.Nodes {
 		if h := pl.node.health.stateOf(t.Nodes[i].ID); h.up {
 			t.Nodes[i].Address = h.Address
-			t.Nodes[i].Zone = pl.node.storedZone(h.Zone)
+			t.Nodes[i].Zone = h.Zone
 		}
 	}
 	return nil

@@ -48,11 +48,10 @@ type report struct {
 	ManualFinalize         bool
 	Stopping               bool
 	Unreached              []string // nodes that do not answer it
-	Short                  shortage // see shortageForOlderRelease
 	Troubles               []string // of live segments and triggers, as alarms
 	Replicas               [placement.Groups]replicaReport
 
-	Copes  bool // it relays calls, withdraws when it is short, and says the three below; the previous release does not
+	Copes  bool // always true; a node of data format 18 ignores the three below without it
 	Room   capacity
 	Relays map[string]string // by the nodes that it calls through another: that other
 	Unled  []groupID         // of which it reaches no leader
@@ -88,7 +87,7 @@ type peerState struct {
 	probedAt time.Time
 	probing  bool
 
-	run     string // that holds the node's id; empty if it runs the previous release
+	run     string // that holds the node's id
 	address string // where that run says that it is
 	err     string // why the last probe failed
 
@@ -172,7 +171,6 @@ func (ph *peerHealth) report() *report {
 	r.Unreached = ph.unreached()
 	r.Relays = ph.relays()
 	r.Unled = ph.leaderless()
-	r.Short = n.capacity.shortageForOlderRelease(r.Room)
 	r.Troubles = n.host.LocalLiveAlarms()
 	r.Certificates = n.certificates.alarms()
 	if c := n.cfg.Cluster; c != nil {

@@ -199,7 +199,7 @@ func (t *Tracker) Publish(ctx context.Context) {
 	for _, base := range t.StalledBases() {
 		sch := t.cat.BaseByID(base)
 		t.forgetStalls(base, sch)
-		if sch == nil || t.cat.ClusterVersion() < catalog.VersionOfStalls {
+		if sch == nil {
 			continue
 		}
 		stalls := t.Recorded(sch)

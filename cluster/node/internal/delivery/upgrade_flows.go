@@ -16,9 +16,6 @@ import (
 // markFinishedFlows keeps a merge from starting the flows again that its source has finished before catalog.VersionOfMailLife, when the
 // ledgers did not note that.
 func (m *eventMove) markFinishedFlows(ctx context.Context) error {
-	if m.cat.ClusterVersion() < catalog.VersionOfMailLife {
-		return nil
-	}
 	for _, t := range m.cat.Triggers(m.sch.Base) {
 		if !t.PredatesMailLife() || t.OnEvent != nil || t.Left || t.Rules().Once || len(t.Rules().Steps) == 0 {
 			continue
