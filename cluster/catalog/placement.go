@@ -26,10 +26,10 @@ func (c *Catalog) setPlacement(next *placement.Table) error {
 	return nil
 }
 
-// BeginCluster makes the catalog that of another cluster, at a version or a later one. It is for a catalog that no group applies
-// commands to.
-func (c *Catalog) BeginCluster(t *placement.Table, version uint64) {
+// BeginCluster makes the catalog that of another cluster. It is for a catalog that no group applies commands to. The version stays,
+// because only a raise through the log migrates.
+func (c *Catalog) BeginCluster(t *placement.Table) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.st.Placement, c.st.Cluster = t, max(c.st.Cluster, version)
+	c.st.Placement = t
 }

@@ -3,6 +3,7 @@ package clustertest
 import (
 	"encoding/json"
 	"errors"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -81,4 +82,41 @@ func TestMembersBelowTheFloorWaitForAll(t *testing.T) {
 			t.Errorf("%s lacks the base", Name(i))
 		}
 	}
+}
+
+func TestAnOlderBackupIsMigratedInARestoredCluster(t *testing.T) {
+	t.Parallel()
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		receiver := fixture.NewReceiver(t, func(http.ResponseWriter, *http.Request) {})
+		c := Start(t, Options{Nodes: 1, Alone: true, OnDisk: true, Receiver: receiver, Configure: func(_ int, cfg *node.Config) {
+			cfg.ManualFinalize = true
+			marker := []byte(`{"product": "muster", "format": 18}`)
+			if err := errors.Join(os.MkdirAll(cfg.Dir, 0o700), os.WriteFile(filepath.Join(cfg.Dir, "muster.json"), marker, 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}})
+		writerOfMails := func(n *node.Node) schema.Writer {
+			sch, _ := n.Catalog().Base("shop")
+			ev, _ := sch.Event("sent")
+			return ev.Meaning.Writer
+		}
+		c.createLiveShop(1)
+		c.Ask(0, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+receiver.URL+"' WITH (record = sent)")
+		if got := writerOfMails(c.Node(0)); got != "" {
+			t.Fatalf("the backup has the writer %q already", got)
+		}
+		store := t.TempDir()
+		c.backUp(0, store)
+		c.KillAll()
+
+		r := planCluster(t, store, nil, 3)
+		for i := range 3 {
+			r.restore(i, r.Dir(i))
+			r.Restart(i)
+		}
+		r.awaitRestore()
+		if got := writerOfMails(r.Node(0)); got != schema.WrittenByTrigger {
+			t.Errorf("the writer of the recorded mails is %q", got)
+		}
+	})
 }

@@ -127,7 +127,7 @@ func (p *RestorePlan) Restore(ctx context.Context, store *backup.Store, name, di
 	}
 	r.assignment = assignment{c.Placement, self.ID}
 	r.format = c.Format
-	r.cat.BeginCluster(c.Placement, replica.NewestVersion()) // that of the format, and the first that knows Restoring
+	r.cat.BeginCluster(c.Placement)
 	r.files = slices.DeleteFunc(r.files, func(f backup.StoredFile) bool { return !r.assignment.holds(f.Group) })
 	return PlannedNode{self.Name, self.Address, self.Zone}, r.write(ctx, dir)
 }

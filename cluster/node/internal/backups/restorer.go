@@ -203,6 +203,12 @@ func (rs *Restorer) completeCluster(ctx context.Context) error {
 		all.ForeignSalt = max(all.ForeignSalt, stored.ForeignSalt)
 	}
 	rs.problem.Store(nil)
+	// A plan gives all folders the newest format, so there is no way back to keep.
+	if rs.cat.ClusterVersion() < rs.marker.Version() {
+		if err := rs.member.Finalize(ctx); err != nil {
+			return err
+		}
+	}
 	// The groups must be at the catalog's version before they can take the commands below.
 	err := rs.host.FinishCatalogWork(ctx)
 	if err == nil {
