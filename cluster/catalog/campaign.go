@@ -68,8 +68,6 @@ type Campaign struct {
 	KeyTenant TenantID      `json:"key_tenant,omitempty"`
 	KeyBase   schema.BaseID `json:"key_base,omitempty"`
 
-	// The following need VersionOfMailLife.
-
 	// Claims is made by NewClaims. It is 0 if the campaign has no receiver, or was sent under an earlier version.
 	Claims uint64   `json:"claims,omitempty"`
 	IsTest bool     `json:"is_test,omitempty"` // its split leaves a rest
@@ -111,7 +109,7 @@ type OfCampaign struct {
 	Fallback bool   `json:"fallback,omitempty"` // it sends on the second channel
 	Mailed   string `json:"mailed"`             // the condition for those who have the campaign on its channel
 	Planning bool   `json:"planning,omitempty"` // it sends nothing yet
-	// Reacted is the condition for a contact whose reaction spares all contacts of its address the follow-up. It needs VersionOfMailLife.
+	// Reacted is the condition for a contact whose reaction spares all contacts of its address the follow-up.
 	Reacted string `json:"reacted,omitempty"`
 
 	Needs *SelectList `json:"needs"` // those of the campaign

@@ -244,25 +244,3 @@ func (c *Catalog) forgetLostChannels(s *schema.Schema) {
 		c.st.Triggers[s.Base] = slices.DeleteFunc(all, func(t *Trigger) bool { return t.OnDeclaredChannel() && c.st.Channels[s.Base][t.Guards.Channel] == nil })
 	}
 }
-
-// needsChannels says whether a command needs VersionOfChannels.
-func (c *Command) needsChannels() bool {
-	if s := c.Source; s != nil && s.Definition != nil {
-		return s.Definition.Options["channel"] != "" || s.Definition.Options["preset"] == "mailchimp"
-	}
-	if t := c.Trigger; t != nil {
-		return t.Paused || t.Definition != nil && t.Definition.Guards.IsFlow()
-	}
-	return c.Change != nil && c.Change.Channel != nil || c.Table != nil && c.Table.Table != nil && c.Table.Table.Refusals
-}
-
-// needsConsentScopes says whether a command needs VersionOfConsentScopes.
-func (c *Command) needsConsentScopes() bool {
-	switch {
-	case c.Change != nil && c.Change.Segment != nil:
-		return c.Change.Segment.ConsentOfContact
-	case c.Protection != nil && c.Protection.Definition != nil:
-		return c.Protection.Definition.ConsentOfContact
-	}
-	return c.Schema != nil && slices.ContainsFunc(c.Schema.Channels, func(ch schema.Segment) bool { return ch.ConsentOfContact })
-}

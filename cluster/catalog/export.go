@@ -82,7 +82,6 @@ func (c *Catalog) Rebased(from *schema.Schema, r *Restoring) *Catalog {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	out := c.emptyLike()
-	out.st.Cluster = max(out.st.Cluster, VersionOfRestores)
 	s := c.shareOf(from.Base)
 	s.rebase(r.Base, r.hiddenName(), r.Options)
 	s.rebaseSenders(from, r.Index)

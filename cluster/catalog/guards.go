@@ -1,10 +1,7 @@
 package catalog
 
 import (
-	"slices"
-
 	"github.com/musterdb/muster/cluster/catalog/guardrules"
-	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -111,13 +108,4 @@ func (t *Trigger) advanceGuards(p *Progress) {
 		}
 		g.Braked = g.Braked || p.Guards.Braked
 	})
-}
-
-// hasGuards says whether a change needs VersionOfGuards.
-func (ch *TriggerChange) hasGuards() bool {
-	if p := ch.Progress; p != nil {
-		isNew := func(tr Transition) bool { return tr.Cause != transition.Unknown || tr.Guarded }
-		return p.Guards != GuardProgress{} || slices.ContainsFunc(p.Outbox, isNew) || slices.ContainsFunc(p.Park, isNew)
-	}
-	return ch.At != 0 || ch.Definition != nil && ch.Definition.Guards != nil
 }

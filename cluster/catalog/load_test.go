@@ -178,7 +178,4 @@ func TestNextRunAndTraces(t *testing.T) {
 	if _, err := change(OpAdvanceLoad, next); err == nil {
 		t.Error("two runs were begun after one")
 	}
-	if (&Command{Op: OpAdvanceLoad, Load: &next}).NeedsVersion() != VersionOfTraces {
-		t.Error("the release before would stop at a next run")
-	}
 }

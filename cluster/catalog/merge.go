@@ -14,7 +14,7 @@ const (
 	OpBeginMerge  Op = "begin_merge" // returns the journal that the source has, or a new one
 	OpExtendMerge Op = "extend_merge"
 	OpEndMerge    Op = "end_merge"
-	// OpNoteMergeCopies adds to Merge.Copies. It needs VersionOfIdentity.
+	// OpNoteMergeCopies adds to Merge.Copies.
 	OpNoteMergeCopies Op = "note_merge_copies"
 )
 
@@ -31,7 +31,7 @@ type Merge struct {
 	Rounds [][]uint64 `json:"rounds,omitempty"`
 	// Copies are the values and objects that the target has from the source, or is about to get, and notes about entries of Rounds.
 	Copies []uint64 `json:"copies,omitempty"`
-	// Resumable says that the server finishes the merge if its caller does not. It needs VersionOfHorizons.
+	// Resumable says that the server finishes the merge if its caller does not.
 	Resumable bool `json:"resumable,omitempty"`
 }
 

@@ -66,7 +66,6 @@ type Protection struct {
 
 	Meaning schema.Meaning `json:"meaning,omitzero"` // of an event type
 
-	// These need VersionOfRevocations.
 	Access *Access     `json:"access,omitempty"`
 	Keys   *SourceKeys `json:"keys,omitempty"`
 }

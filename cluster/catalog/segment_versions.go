@@ -51,7 +51,7 @@ func (c *Catalog) DroppedVersions(base schema.BaseID) bool {
 // recordVersions keeps the segment that a change has replaced, and forgets the versions of one that it has dropped. id is the segment
 // that the command names.
 func (c *Catalog) recordVersions(now, next *schema.Schema, id schema.SegmentID) {
-	// An older program keeps no versions, and all replicas must have the same state.
+	// The program that wrote an older log kept no versions.
 	if c.st.Cluster < VersionOfDescriptions {
 		return
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
@@ -71,31 +70,6 @@ const OptionAddress = "address"
 
 // RecordPrefix begins the names by which a mapping reads the key, the time and the headers of a record.
 const RecordPrefix = "_record."
-
-// firstOptions are the options, lists and secrets of sources under VersionOfSources. The list is released, and never changes.
-var firstOptions = []string{
-	"origins", "context", "envelope", "begin", "anonymous", "rate", "new_attributes", "new_events", "new_properties", "parked_mib",
-	"tls", "ca", "sasl", "user", "password",
-}
-
-// NeedsVersion returns the first version of the cluster whose programs read all of the definition. Older ones would ignore the rest.
-func (d *SourceDefinition) NeedsVersion() uint64 {
-	if d.Options[OptionKeyFormat] != "" {
-		return VersionOfSafeDefaults
-	}
-	if d.Options[OptionCopyOptOuts] != "" {
-		return VersionOfUncopiedOptOuts
-	}
-	if len(d.Attributes) > 0 {
-		return VersionOfListedAttributes
-	}
-	given := slices.Concat(slices.Collect(maps.Keys(d.Options)), slices.Collect(maps.Keys(d.Lists)), slices.Collect(maps.Keys(d.Secrets)))
-	hasNewOption := slices.ContainsFunc(given, func(name string) bool { return !slices.Contains(firstOptions, name) })
-	if hasNewOption || d.Where != "" || d.FindsBy != "" || strings.Contains(d.Mapping, RecordPrefix) {
-		return VersionOfSourceOptions
-	}
-	return VersionOfSources
-}
 
 // OptionKeyFormat says how the keys of a topic are written.
 const OptionKeyFormat = "key_format"

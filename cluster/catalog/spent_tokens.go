@@ -22,9 +22,6 @@ const unknownToken = "unknown"
 func (c *Catalog) MayBeSpent(hash []byte) bool {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	if c.st.Cluster < versionOfSpentTokens {
-		return c.mayHaveDroppedFirstAdmin()
-	}
 	return c.st.SpentTokens[unknownToken] || c.st.SpentTokens[hex.EncodeToString(hash)]
 }
 

@@ -18,12 +18,8 @@ type TenantID string
 // firstDrawnLedgerID is above the ids of all bases. An entry of the ledger of erasures has room for twice as much.
 const firstDrawnLedgerID = 1 << 28
 
-// NewTenant draws an id, and returns it with the numbers that stand for it in the ledger of erasures. Both are zero before
-// VersionOfProtections. random must not fail.
+// NewTenant draws an id, and returns it with the numbers that stand for it in the ledger of erasures. random must not fail.
 func (c *Catalog) NewTenant(random io.Reader) (TenantID, schema.Lineage) {
-	if c.ClusterVersion() < VersionOfProtections {
-		return "", schema.Lineage{}
-	}
 	for {
 		var id [16]byte
 		_, _ = io.ReadFull(random, id[:])

@@ -21,11 +21,6 @@ type OnEvent struct {
 	Needs *SelectList `json:"needs"` // what that names. It has no Text
 }
 
-// usesEvents says whether the definition needs VersionOfEventTriggers. d may be nil.
-func (d *TriggerDefinition) usesEvents() bool {
-	return d != nil && (d.OnEvent != nil || d.Rules().Record != "" || d.Rules().CapOf != "")
-}
-
 // hasEventFeed says whether a schema has all events recorded that a trigger on events wants.
 func (d *TriggerDefinition) hasEventFeed(s *schema.Schema) bool {
 	id, _ := d.Segment.Event()

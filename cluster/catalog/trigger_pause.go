@@ -15,7 +15,7 @@ func (c *Catalog) PauseTriggers(ctx context.Context, sch *schema.Schema, reason 
 			continue
 		}
 		change := &TriggerChange{Name: t.Name}
-		if !t.Paused && c.ClusterVersion() >= VersionOfTriggerOptions {
+		if !t.Paused {
 			change.Reason = reason
 		}
 		if err := propose(ctx, &Command{Op: OpPauseTrigger, Name: sch.Name, Base: sch.Base, Trigger: change}); err != nil {

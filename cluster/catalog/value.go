@@ -32,11 +32,3 @@ func keptDefinitions(all []schema.Segment, now, next *schema.Schema, ids newIDs)
 		return needs(next, &v) != nil || ids.keeps(now, next, old) != nil
 	})
 }
-
-// needsValues says whether a command needs VersionOfValues.
-func (c *Command) needsValues() bool {
-	if c.Change != nil && c.Change.Segment != nil {
-		return c.Change.Segment.Value || c.Change.Segment.AnyKeys
-	}
-	return c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.Select != nil && c.Trigger.Definition.Select.AnyKeys
-}

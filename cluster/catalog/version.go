@@ -1,27 +1,14 @@
 package catalog
 
 import (
-	"encoding/json"
-	"regexp"
 	"slices"
-	"strings"
 
-	"github.com/musterdb/muster/cluster/auth"
-	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // FloorVersion is the oldest version of the cluster under which a node serves. Older logs and images are replayed by their old rules,
 // and raised to it before anything else is written. So only state machines and restores ever meet an older version.
 const FloorVersion = 14
-
-// firstOps are the operations of version 1 of the cluster. The list is released, and never changes.
-var firstOps = []Op{
-	OpCreateBase, OpDropBase, OpRenameBase, OpSetSchema, OpExtend, OpOpenLoad, OpAdvanceLoad, OpPutSegment, OpDropSegment, OpPublishSegment,
-	OpPutTable, OpDropTable, OpPublishTable, OpChangeRows, OpAdoptBase, OpRaiseCluster,
-	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpAdvanceTrigger,
-}
 
 // VersionOfForms is the first version of the cluster under which a schema has forms (schema.Form).
 const VersionOfForms = 3
@@ -228,204 +215,25 @@ const VersionOfFormulas = 8
 // VersionOfCopyDefaults is the first version of the cluster under which an event type remembers options of COPY.
 const VersionOfCopyDefaults = 9
 
-// NeedsVersion returns the first version of the cluster whose programs know the command.
+// NeedsVersion returns the first version of the cluster under which the command may be proposed. Applying it never asks for that.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
-	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasRepeatRule), c.hasNewTexts():
+	case c.hasNewTexts(),
+		c.Schema != nil && (slices.ContainsFunc(c.Schema.Events, hasRepeatRule) || c.Schema.TracksPersonalValues()),
+		c.Principal != nil && c.Principal.Put != nil && (c.Principal.Put.Limits.CommitEachWrite || c.Principal.Put.Limits.IgnoreLocks):
 		return VersionOfSafeDefaults
-	case c.Principal != nil && c.Principal.Put != nil && (c.Principal.Put.Limits.CommitEachWrite || c.Principal.Put.Limits.IgnoreLocks):
-		return VersionOfSafeDefaults
-	case c.Schema != nil && c.Schema.TracksPersonalValues():
-		return VersionOfSafeDefaults
-	case c.Change != nil && c.Change.Channel != nil && c.Change.Channel.Rules().CapOf != "":
-		return versionOfSharedCaps
-	case c.Campaign != nil && len(c.Campaign.Revised) > 0:
-		return versionOfRevisedCampaigns
-	case c.Campaign != nil && c.Campaign.Next != nil && c.Campaign.Next.CancelledWhenDone:
-		return VersionOfLateCancels
-	case c.Protection != nil && c.Protection.Kind == spentTokenSubject:
-		return versionOfSpentTokens
-	case c.Erasure != nil && len(c.Erasure.PurgedLeftovers) > 0:
-		return versionOfLeftovers
-	case len(c.Backups.History()) > 0:
-		return VersionOfBranches
-	case c.Protection != nil && c.Protection.Keys != nil:
-		return VersionOfRevocations
-	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, declaresLabelsOrSources):
-		return VersionOfDeclaredLabels
-	case c.Schema != nil && hasFolderColumns(c.Schema), c.Table != nil && c.Table.Table != nil && hasFolderColumn(*c.Table.Table):
-		return VersionOfFolderColumns
-	case c.needsConsentScopes():
-		return VersionOfConsentScopes
-	case c.Table != nil && tables.IsChecked(c.Table.Rows):
-		return VersionOfPreconditions
-	case c.Tenant != "", c.Protection != nil:
-		return VersionOfProtections
-	case c.Table != nil && c.Table.Table != nil && c.Table.Table.KeyKind != schema.KindNull:
-		return VersionOfKeyTypes
-	case c.Table != nil && (tables.IsExtended(c.Table.Rows) || c.Table.Table != nil && c.Table.Table.Inferred):
-		return VersionOfConditions
-	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasBatchLabel):
-		return VersionOfBatchLabels
-	case c.storesText(hasNewTimeSpelling):
-		return VersionOfTimeSpellings
-	case c.Restore != nil, c.Schema != nil && c.Schema.Options.Frozen:
-		return VersionOfRestores
-	case c.Op == OpAddIdentities, c.Op == OpNoteMergeCopies, c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.ParkErrors:
-		return VersionOfIdentity
-	case c.Op == OpChangeCampaign, c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasMeaning):
-		return VersionOfCampaigns
-	case c.Op == OpNoteErasure, c.Schema != nil && c.Schema.Options.Quota != 0, c.Options != nil && c.Options.Quota != 0:
-		return VersionOfTenants
-	case c.needsChannels():
-		return VersionOfChannels
-	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasCopyDefaults):
-		return VersionOfCopyDefaults
-	case c.Trigger != nil && c.Trigger.Definition.usesEvents(), c.Schema != nil && c.Schema.HasEventFeeds():
-		return VersionOfEventTriggers
-	case c.Change != nil && c.Change.Segment != nil && c.Change.Segment.LocalTimes:
-		return VersionOfLocalTimes
-	case c.Principal != nil && c.Principal.Put != nil && c.Principal.Put.Limits.Dialect != "":
-		return VersionOfDialects
-	case c.Trigger != nil && c.Trigger.isOfAlterTrigger():
-		return VersionOfAlterTrigger
-	case c.storesText(digests.MatchString):
-		return VersionOfDigests
-	case c.needsValues():
-		return VersionOfValues
-	case c.Op == OpDropVersions, c.Schema != nil && c.Schema.HasDisplayNames(), c.Change != nil && c.Change.Segment != nil && c.Change.Segment.Described():
-		return VersionOfDescriptions
-	case c.Trigger != nil && c.Trigger.SkipBefore != 0:
-		return VersionOfSkips
 	case c.Source != nil && c.Source.Definition != nil:
 		return c.Source.Definition.NeedsVersion()
-	case c.Op == OpChangeSuppressions, c.Op == OpNoteNested:
-		return VersionOfOrder
-	case c.Schema != nil && c.Schema.HasCurrencies():
-		return VersionOfCurrencies
-	case c.Source != nil, c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.Produces():
-		return VersionOfSources
-	case c.Schema != nil && slices.ContainsFunc(c.Schema.Events, hasNewID):
-		return VersionOfSources
-	case c.Schema != nil && c.Schema.HasForms(), c.Options != nil && c.Options.KeepKinds:
-		return VersionOfForms
-	case c.Change != nil && c.Change.Segment != nil && hasNewWords(c.Change.Segment):
-		return VersionOfForms
-	case c.Operation != nil:
-		return VersionOfCauses
-	case c.Load != nil && (len(c.Load.Trace) > 0 || c.Load.Next != 0):
-		return VersionOfTraces
-	case c.Op == OpChangeStore:
-		return VersionOfStoreStates
-	case c.Trigger != nil && c.Trigger.hasOptions():
-		return VersionOfTriggerOptions
-	case c.Principal != nil && c.Principal.Put != nil && c.Principal.Put.Grants[auth.EveryBase].Has(auth.Monitor):
-		return VersionOfMonitor
-	case c.Trigger != nil && c.Trigger.hasGuards():
-		return VersionOfGuards
-	case c.Op == OpSetStalls:
-		return VersionOfStalls
-	case c.Placement != nil && c.Placement.HasZones():
-		return VersionOfZones
-	case slices.Contains(firstOps, c.Op):
-		return 1
 	}
-	return 2
+	return FloorVersion
+}
+
+// NeedsVersion returns the first version of the cluster whose programs read all of the definition. Older ones would ignore the rest.
+func (d *SourceDefinition) NeedsVersion() uint64 {
+	if d.Options[OptionKeyFormat] != "" {
+		return VersionOfSafeDefaults
+	}
+	return FloorVersion
 }
 
 func hasRepeatRule(ev schema.EventType) bool { return ev.Repeats != schema.RepeatsUnexamined }
-
-func hasMeaning(ev schema.EventType) bool { return ev.Meaning != schema.Meaning{} }
-
-func hasCopyDefaults(ev schema.EventType) bool { return !ev.Copy.IsZero() }
-
-// hasNewID says whether the ID of an event type was added later, or is event_id.
-func hasNewID(ev schema.EventType) bool { return ev.IDAdded || ev.HasID && ev.IDProp == 0 }
-
-// hasOptions says whether a change needs VersionOfTriggerOptions.
-func (ch *TriggerChange) hasOptions() bool {
-	return ch.Rotation != nil || ch.Reason != "" || ch.Definition != nil && (len(ch.Definition.Headers) > 0 || ch.Definition.Select != nil)
-}
-
-// epochs finds in a canonical condition what reads times since 1970: to_timestamp, and parse_date by such a pattern.
-var epochs = regexp.MustCompile(`(?is)\bto_timestamp\(|\bparse_date\(.*, '(milli|micro)?seconds'\)`)
-
-// valueSets finds values(…), and pickedColumns what may be a column of a look-up behind first(…) or last(…).
-var (
-	valueSets     = regexp.MustCompile(`\bvalues\(`)
-	pickedColumns = regexp.MustCompile(`\)\.(\pL[\pL\pN_]*|_\w*|"[^"]*")\.`)
-)
-
-// sqlWords finds the functions that came with the forms of SQL, and the two that have no brackets.
-var sqlWords = regexp.MustCompile(`\b(CAST|floor|ceil|mod|nullif|split_part|epoch|sqrt|ln|exp|power|p_value)\(|\b(?i:current_date|current_timestamp)\b`)
-
-// waterfalls finds a waterfall as a value, which a stored condition never has by its name alone.
-var waterfalls = regexp.MustCompile(`\bwaterfall\(`)
-
-// hasNewWords says whether a segment has a condition that the programs of before could not bind.
-func hasNewWords(seg *schema.Segment) bool {
-	has := func(text string) bool {
-		return epochs.MatchString(text) || sqlWords.MatchString(text) || waterfalls.MatchString(text) ||
-			valueSets.MatchString(text) || len(seg.Tables) > 0 && pickedColumns.MatchString(text) || calculatesWithEvents(text, len(seg.Tables) > 0)
-	}
-	return seg.Attr == 0 && has(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return has(p.Text) })
-}
-
-// isOfAlterTrigger says whether a change needs VersionOfAlterTrigger.
-func (ch *TriggerChange) isOfAlterTrigger() bool {
-	if d := ch.Definition; d != nil && (len(d.Request) > 0 || !d.Rules().Hours.Plain() || d.Rules().Cap.Attribute != "") {
-		return true
-	}
-	return ch.Expected != nil || len(ch.SkipEnds) > 0
-}
-
-var digests = regexp.MustCompile(`(?i)\b(sha256|md5)\(`)
-
-var quotedTimes = regexp.MustCompile(`'\d{4}-?\d\d-?\d\d[^']*'`)
-
-// hasNewTimeSpelling says whether a stored text has a constant that older programs cannot read as a time.
-func hasNewTimeSpelling(text string) bool {
-	return slices.ContainsFunc(quotedTimes.FindAllString(text, -1), func(quoted string) bool {
-		constant := strings.Trim(quoted, "'")
-		_, plain := calendar.PlainForm(constant)
-		_, _, err := calendar.UTC.ParseInstant(constant)
-		return err == nil && !plain
-	})
-}
-
-// storesText says whether a command stores expressions whose text matches.
-func (c *Command) storesText(matches func(string) bool) bool {
-	switch {
-	case c.Change != nil && c.Change.Segment != nil:
-		seg := c.Change.Segment
-		return matches(seg.Text) || slices.ContainsFunc(seg.Parts, func(p schema.Part) bool { return matches(p.Text) })
-	case c.Trigger != nil && c.Trigger.Definition != nil:
-		return c.Trigger.Definition.Select != nil && matches(c.Trigger.Definition.Select.Text)
-	case c.Source != nil && c.Source.Definition != nil:
-		// A source has expressions in its mapping, its WHERE and an option.
-		definition, _ := json.Marshal(c.Source.Definition)
-		return matches(string(definition))
-	}
-	return false
-}
-
-func hasBatchLabel(e schema.EventType) bool {
-	return slices.ContainsFunc(e.Props, func(p schema.Property) bool { return p.Form.BatchLabel })
-}
-
-func hasFolderColumns(s *schema.Schema) bool {
-	inProps := func(e schema.EventType) bool {
-		return e.TimeForm.FromFolder || slices.ContainsFunc(e.Props, func(p schema.Property) bool { return p.Form.FromFolder })
-	}
-	return slices.ContainsFunc(s.Attrs, func(a schema.Attribute) bool { return a.Form.FromFolder }) ||
-		slices.ContainsFunc(s.Events, inProps) ||
-		slices.ContainsFunc(s.Tables, hasFolderColumn)
-}
-
-func hasFolderColumn(t schema.Table) bool {
-	return slices.ContainsFunc(t.Columns, func(c schema.Column) bool { return c.Form.FromFolder })
-}
-
-func declaresLabelsOrSources(e schema.EventType) bool {
-	return len(e.Copy.BatchLabels) > 0 || len(e.Copy.Sources) > 0
-}

@@ -42,5 +42,5 @@ const (
 	Wanted     ArrivalKind = iota
 	Unwanted               // it has the other direction, or is silent
 	OtherCause             // its cause is not among those of the rules
-	NoDue                  // it is an event whose AFTER cannot be computed; it needs catalog.VersionOfIdentity
+	NoDue                  // it is an event whose AFTER cannot be computed
 )

@@ -21,9 +21,9 @@ const MaxChangeRows = 8192
 type Change struct {
 	Delete bool
 	Rows   []Row
-	// Extended gives the bytes the conditions of rows, and the edits and scales of cells. It needs data format 16, and excludes Delete.
+	// Extended gives the bytes the conditions of rows, and the edits and scales of cells. It excludes Delete.
 	Extended bool
-	// Checked has each row checked as by a change.Precondition. It needs data format 17, and Extended or Delete.
+	// Checked has each row checked as by a change.Precondition. It needs Extended or Delete.
 	Checked bool
 }
 
