@@ -215,7 +215,8 @@ const VersionOfFormulas = 8
 // VersionOfCopyDefaults is the first version of the cluster under which an event type remembers options of COPY.
 const VersionOfCopyDefaults = 9
 
-// NeedsVersion returns the first version of the cluster under which the command may be proposed. Applying it never asks for that.
+// NeedsVersion returns the first version of the cluster under which the command may be proposed, or 0 if the floor will do. Applying
+// a command never asks for that.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.hasNewTexts(),
@@ -225,15 +226,15 @@ func (c *Command) NeedsVersion() uint64 {
 	case c.Source != nil && c.Source.Definition != nil:
 		return c.Source.Definition.NeedsVersion()
 	}
-	return FloorVersion
+	return 0
 }
 
-// NeedsVersion returns the first version of the cluster whose programs read all of the definition. Older ones would ignore the rest.
+// NeedsVersion is Command.NeedsVersion for a definition. Older programs would ignore a part of it.
 func (d *SourceDefinition) NeedsVersion() uint64 {
 	if d.Options[OptionKeyFormat] != "" {
 		return VersionOfSafeDefaults
 	}
-	return FloorVersion
+	return 0
 }
 
 func hasRepeatRule(ev schema.EventType) bool { return ev.Repeats != schema.RepeatsUnexamined }
