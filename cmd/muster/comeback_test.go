@@ -106,7 +106,8 @@ func TestWhatIsWrittenComesBack(t *testing.T) {
 		if i == 0 { // an apostrophe that is no spreadsheet's mark
 			c["t"], c["zip"] = "'1,51.5", "'00501"
 		}
-		c["id"] = fmt.Sprintf("%03d%s", i, strings.Trim(awkwardText(r), " \u00a0\t\r\n"))
+		// COPY would ask about an id with a decomposed accent.
+		c["id"] = fmt.Sprintf("%03d%s", i, strings.Trim(strings.ReplaceAll(awkwardText(r), "e\u0301", "é"), " \u00a0\t\r\n"))
 		if i == 1 { // a row that looks like totals
 			c = map[string]any{"id": "Total", "i": 12}
 		}
