@@ -52,6 +52,9 @@ func (x *execution) deleteContact(ctx context.Context, stmt *ast.DeleteContact) 
 		return x.eraseAllBut(ctx, sch, ids, attrs, former)
 	}
 	done, suppressed, err := x.suppressAndDelete(ctx, sch, ids, attrs, stmt.Now, x.idempotentBatch(sch))
+	if err == nil && stmt.Now {
+		err = x.checkStoresHaveErasures(ctx)
+	}
 	if err != nil {
 		x.countWrite(done, 0)
 		return err
@@ -115,6 +118,9 @@ func (x *execution) eraseContacts(ctx context.Context, stmt *ast.DeleteContacts,
 	if unerased == nil && len(rows) == 0 { // an earlier attempt may have failed at its very last step, the purge of the catalog
 		unerased = x.node.EraseNow(ctx, sch, nil)
 	}
+	if unerased == nil {
+		unerased = x.checkStoresHaveErasures(ctx)
+	}
 	if unerased != nil {
 		return unerased
 	}
@@ -170,15 +176,21 @@ func (x *execution) eraseBase(ctx context.Context, stmt *ast.Drop) error {
 	if err := x.node.EraseBase(ctx, stmt.Name.Name); err != nil {
 		return err
 	}
-	x.warnOfStores(ctx, "base")
+	if err := x.checkStoresHaveErasures(ctx); err != nil {
+		return err
+	}
 	return x.to.Message(droppedMessage(stmt) + " and erased")
 }
 
-// warnOfStores does not name the store, since a caller who may erase need not be an operator.
-func (x *execution) warnOfStores(ctx context.Context, what string) {
-	if len(x.node.StoresWithoutErasures(ctx)) > 0 {
-		x.warnOf("the erasure has not reached every store of backups, and until it does a restore brings the " + what + " back; muster admin status says why")
+// checkStoresHaveErasures ends a statement that erases, and fails it if a restore could still bring the data back. It does not name the
+// store, since a caller who may erase need not be an operator.
+func (x *execution) checkStoresHaveErasures(ctx context.Context) error {
+	if len(x.node.StoresWithoutErasures(ctx)) == 0 {
+		return nil
 	}
+	return diag.New(diag.Conflict, diag.Span{}, "the data is erased on the server, but the erasure has not reached every store of backups, "+
+		"and a restore from such a store would bring it back").
+		WithHint("the server tries again each minute; muster admin status names the store, and muster admin backup forget gives up one that is gone")
 }
 
 // suppressAndDelete is deleteAndErase that first suppresses the contacts' values of some attributes. It returns the names of those that
@@ -215,11 +227,7 @@ func (x *execution) deleteAndErase(ctx context.Context, sch *schema.Schema, ids 
 		return done, err
 	}
 	// Erasing rewrites the files without what is deleted, so it comes last.
-	err = x.sources.Erase(ctx, sch, forgotten, done.Deleted == uint64(len(ids)))
-	if err == nil {
-		x.warnOfStores(ctx, "contact")
-	}
-	return done, err
+	return done, x.sources.Erase(ctx, sch, forgotten, done.Deleted == uint64(len(ids)))
 }
 
 // eraseIfRecreated deletes and erases once more those of some contacts that exist.

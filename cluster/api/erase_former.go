@@ -84,6 +84,9 @@ func (x *execution) eraseAllBut(ctx context.Context, sch *schema.Schema, ids []s
 	}
 	done, _, err := x.suppressAndDelete(ctx, sch, others, attrs, true, x.idempotentBatch(sch))
 	x.countWrite(done, 0)
+	if err == nil {
+		err = x.checkStoresHaveErasures(ctx)
+	}
 	if err != nil {
 		return err
 	}

@@ -101,7 +101,9 @@ func TestBackupToBucket(t *testing.T) {
 	}
 	command(exitFailed, "can be reached", "admin backup forget --store STORE-sealed")
 	bucket.DeleteObject("backups", "shop-sealed/muster-backups.json")
-	command(exitOK, "has not reached every store", "query --base shop -c", "DELETE CONTACT 'cy' NOW")
+	for _, erasure := range []string{"DELETE CONTACT 'cy' NOW", "DELETE FROM contacts WHERE id = 'cy' NOW"} {
+		command(exitFailed, "has not reached every store", "query --base shop -c", erasure)
+	}
 	metrics, err := http.Get(os.Getenv("MUSTER_URL") + "/metrics")
 	if err != nil {
 		t.Fatal(err)
