@@ -318,14 +318,17 @@ func (x *execution) checkSharedReceiver(stmt *ast.CreateTrigger, sch *schema.Sch
 	return nil
 }
 
-// warnOfUncheckedChannel says that no consent is checked for a trigger, where its user may think so. old may be nil.
-func (x *execution) warnOfUncheckedChannel(sch *schema.Schema, old *catalog.Trigger, next *catalog.TriggerDefinition) {
+// checkChannelIsDeclared refuses a trigger whose channel may be a misspelt one, since it would check no consent. In a base without channels
+// the name only groups mails for caps, and a trigger from that time may keep it. old may be nil.
+func (x *execution) checkChannelIsDeclared(sch *schema.Schema, old *catalog.Trigger, next *catalog.TriggerDefinition) error {
 	name := next.Rules().Channel
 	switch _, declared := sch.Channel(name); {
-	case declared:
+	case declared, len(sch.Channels) == 0, old != nil && old.Rules().Channel == name:
+	case name != "":
+		return diag.New(diag.Name, diag.Span{}, "the channel %s is not declared, so the trigger would check neither consent nor refusals", phrase.Name(name)).
+			WithHint("name one that SHOW CHANNELS lists, or first run CREATE CHANNEL %s ADDRESS … CONSENT (…)", phrase.Name(name))
 	case old != nil && old.OnDeclaredChannel():
 		x.warnOf("the trigger leaves the channel " + phrase.Name(old.Guards.Channel) + ", so it checks neither consent nor refusals")
-	case name != "" && len(sch.Channels) > 0:
-		x.warnOf("the channel " + phrase.Name(name) + " is not declared, so the trigger checks neither consent nor refusals; SHOW CHANNELS lists those that are")
 	}
+	return nil
 }

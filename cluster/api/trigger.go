@@ -148,7 +148,9 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 // putTrigger stores a bound definition, or answers its dry run. old is the trigger that it replaces or nil, and did the answer's verb.
 func (x *execution) putTrigger(ctx context.Context, stmt *ast.CreateTrigger, sch *schema.Schema, ch *catalog.TriggerChange, old *catalog.Trigger, did string) (err error) {
 	inEffect := x.node.Catalog().Channel(sch.Base, ch.Definition.Rules().Channel).Govern(ch.Definition)
-	x.warnOfUncheckedChannel(sch, old, ch.Definition)
+	if err := x.checkChannelIsDeclared(sch, old, ch.Definition); err != nil {
+		return err
+	}
 	if old != nil {
 		did += headersLost(old.Written(), ch.Definition)
 	}
