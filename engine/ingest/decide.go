@@ -63,6 +63,9 @@ func (im *Import) decide() (*decision, error) {
 		return nil, err
 	}
 	im.found = found
+	if err := im.checkTextComparisons(d); err != nil {
+		return nil, err
+	}
 	im.rememberOrderOfVersions(d.plan)
 	forms := make([]*tabular.Form, len(found))
 	for i := range found {

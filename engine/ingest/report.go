@@ -67,7 +67,6 @@ func (im *Import) Report() Report {
 	}
 	r.Notices = slices.Concat(
 		r.Notices,
-		tabular.NoticesOf(im.notesOnTextComparisons()...),
 		tabular.NoticesOf(im.notesOnMidnights()...),
 		im.report.mended.notices(),
 		im.report.nullWords.notices(),

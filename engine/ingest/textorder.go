@@ -1,32 +1,46 @@
 package ingest
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// notesOnTextComparisons names the columns that are compared as texts where the statement seems to mean dates or numbers.
-func (im *Import) notesOnTextComparisons() (notes []string) {
-	if len(im.found) < len(im.decision.columns) { // the batch needed no survey
+// checkTextComparisons stops a COPY that would compare a column as a text where the statement seems to mean dates or numbers.
+func (im *Import) checkTextComparisons(d *decision) (err error) {
+	if im.cfg.Stmt.File == nil || len(im.found) < len(d.columns) { // the latter needed no survey
 		return nil
 	}
-	for _, t := range im.allTargets(im.decision.plan) {
+	for _, t := range im.allTargets(d.plan) {
 		plan.VisitExpr(t.x, func(x plan.Expr) {
 			operands, ordered := comparedBy(x)
-			if len(operands) > 0 && operands[0].Type().Kind == schema.KindText {
-				notes = append(notes, im.notesOnOperands(operands, ordered)...)
+			if err == nil && len(operands) > 0 && operands[0].Type().Kind == schema.KindText {
+				err = im.checkOperands(d, operands, ordered)
 			}
 		})
 	}
-	slices.Sort(notes)
-	return slices.Compact(notes)
+	return err
+}
+
+// castsToText says whether the statement has CAST(column AS TEXT), of which the plan keeps no trace.
+func castsToText(stmt *ast.CopyFrom, column string) (found bool) {
+	for _, root := range ast.Expressions(stmt) {
+		ast.Walk(root, func(x ast.Expr) bool {
+			if cast, ok := x.(*ast.TryCast); ok && cast.Type.Name == "TEXT" {
+				name, isName := ast.Bare(cast.X).(*ast.Name)
+				found = found || isName && strings.EqualFold(name.Parts[len(name.Parts)-1].Name, column)
+			}
+			return !found
+		})
+	}
+	return found
 }
 
 func comparedBy(x plan.Expr) (operands []plan.Expr, ordered bool) {
@@ -47,14 +61,14 @@ func comparedBy(x plan.Expr) (operands []plan.Expr, ordered bool) {
 	return nil, false
 }
 
-func (im *Import) notesOnOperands(operands []plan.Expr, ordered bool) (notes []string) {
+func (im *Import) checkOperands(d *decision, operands []plan.Expr, ordered bool) error {
 	var columns []int
 	for _, x := range operands {
 		columns = append(columns, columnsUnder(x)...)
 	}
 	hasDate := slices.ContainsFunc(operands, isDateText)
 	mayHaveValues := func(i int) bool { return im.found[i].Type.Kind != schema.KindText || im.found[i].Reason != "" }
-	ordersNumbers := ordered && !hasDate && slices.ContainsFunc(operands, isNumberText) && slices.ContainsFunc(operands, im.isColumnOfNumbers)
+	ordersNumbers := ordered && !hasDate && slices.ContainsFunc(operands, isNumberText) && slices.ContainsFunc(operands, d.isColumnOfNumbers)
 	if !hasDate && !ordersNumbers && (!ordered || len(columns) < 2 || !slices.ContainsFunc(columns, mayHaveValues)) {
 		return nil
 	}
@@ -62,6 +76,8 @@ func (im *Import) notesOnOperands(operands []plan.Expr, ordered bool) (notes []s
 		f := &im.found[i]
 		var why string
 		switch kind := f.Type.Kind; {
+		case castsToText(im.cfg.Stmt, f.Name):
+			continue
 		case kind == schema.KindText && f.Reason != "":
 			why = "because it is a TEXT (" + f.Reason + ")"
 		case kind == schema.KindText:
@@ -75,10 +91,11 @@ func (im *Import) notesOnOperands(operands []plan.Expr, ordered bool) (notes []s
 		default:
 			continue
 		}
-		notes = append(notes, fmt.Sprintf("column %s was compared as text, %s; to compare values, write CAST(%s AS …), which rejects the rows that have none",
-			f.Name, why, phrase.Name(f.Name)))
+		return diag.New(diag.Invalid, im.fileSpan(), "column %s would be compared as text, %s", f.Name, why).
+			WithHint("to compare values, write CAST(%s AS DATE) or another type, which rejects the rows that have none; to compare texts, write CAST(%[1]s AS TEXT)",
+				phrase.Name(f.Name))
 	}
-	return notes
+	return nil
 }
 
 func isNumberText(x plan.Expr) bool {
@@ -86,9 +103,9 @@ func isNumberText(x plan.Expr) bool {
 	return isConstant && bind.IsPlainNumber(constant.Value.S)
 }
 
-func (im *Import) isColumnOfNumbers(x plan.Expr) bool {
+func (d *decision) isColumnOfNumbers(x plan.Expr) bool {
 	column, isColumn := x.(*plan.Prop)
-	return isColumn && im.decision.columns[ColumnOf(column)].Reads.Numeric()
+	return isColumn && d.columns[ColumnOf(column)].Reads.Numeric()
 }
 
 // isDashedDate excludes dates such as '20260105', which may be meant as digits.

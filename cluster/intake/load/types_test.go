@@ -71,7 +71,7 @@ c;16.12.2025;17.12.2025;7;7,00;no;10;2025-12-01T13:00:00+02:00;
 	s.is("SELECT contact FROM coded", "a")
 }
 
-func TestComparisonOfTextsIsReported(t *testing.T) {
+func TestDoubtfulComparisonOfTextsStopsTheLoad(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.file("o.csv", "id,day,early,late,n,m\na,29.11.2025,soon,29.11.2025,100,20\nb,15.12.2025,15.12.2025,15.12.2025,5,1\nc,16.12.2025,16.12.2025,soon,5,?x\n")
@@ -81,11 +81,11 @@ func TestComparisonOfTextsIsReported(t *testing.T) {
 	for where, column := range map[string]string{
 		"late >= '2025-12-01'": "late", "early BETWEEN '2025-12-01' AND '2025-12-31'": "early", "late IN ('2025-12-15', '2025-12-16')": "late",
 		"trim(day) >= '2025-12-01'": "day", "m < n": "m", "n >= '2025-12-01'": "n", "n >= '20251201'": "", "greatest(day, late) != ''": "late",
-		"day >= '2025-12-01'": "", "late != 'soon'": "", "id < 'c'": "",
+		"day >= '2025-12-01'": "", "late != 'soon'": "", "id < 'c'": "", "CAST(late AS TEXT) >= '2025-12-01'": "",
 	} {
-		report, err := s.copy(t.Context(), load+where)
-		if err != nil || strings.Contains(fmt.Sprint(report), column+" was compared as text") != (column != "") {
-			t.Errorf("%s: %v, %v", where, report, err)
+		_, err := s.copy(t.Context(), load+where)
+		if (err != nil) != (column != "") || err != nil && !strings.Contains(err.Error(), column+" would be compared as text") {
+			t.Errorf("%s: %v", where, err)
 		}
 	}
 }
@@ -281,7 +281,7 @@ func TestQuotedNumberAgainstADeclaredOne(t *testing.T) {
 		s.says("COPY contacts FROM '@/c.csv' WHERE "+where, "1 left out")
 		s.is("SELECT id FROM contacts", "b")
 	}
-	s.says("COPY contacts FROM '@/c.csv' WHERE n > '20'", "n was compared as text")
+	s.says("COPY contacts FROM '@/c.csv' WHERE n > '20'", "error:", "n would be compared as text")
 }
 
 func TestFilterAndRangeShareTheirBounds(t *testing.T) {
