@@ -1,10 +1,10 @@
 package api
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 )
 
@@ -30,7 +30,7 @@ func (x *execution) refuseDivisionInCondition(division *ast.Binary) error {
 	if returning := ast.ReturningOf(x.tree.stmt); returning != nil && slices.ContainsFunc(returning.Items, holdsIt) {
 		return nil
 	}
-	return ambiguousDivision(x.req.Text, division)
+	return bind.AmbiguousDivision(x.req.Text, division)
 }
 
 // divisionAt returns the division that a statement has at a place, or nil.
@@ -44,17 +44,4 @@ func divisionAt(stmt ast.Stmt, at diag.Span) (found *ast.Binary) {
 		})
 	}
 	return found
-}
-
-// ambiguousDivision returns the refusal of a division in a text, with a spelling for each meaning. Both spellings mean the same in both
-// dialects, even if the divisor is zero.
-func ambiguousDivision(text string, division *ast.Binary) error {
-	written := func(x ast.Expr) string { return text[min(x.Span().Start, len(text)):min(x.Span().End, len(text))] }
-	dividend, divisor := written(division.X), written(division.Y)
-	if _, isLiteral := ast.Bare(division.Y).(*ast.Literal); !isLiteral {
-		divisor = fmt.Sprintf("nullif(%s, 0)", divisor)
-	}
-	return diag.New(diag.Invalid, division.Span(), "a division of integers drops its fraction in PostgreSQL and keeps it in Muster: "+
-		"write %[1]s * 1.0 / %[2]s to keep it, or div(%[1]s, %[2]s) to drop it", dividend, divisor).
-		WithHint("or choose for the whole connection: SET muster.dialect = 'muster' keeps the fraction, and 'postgresql' drops it")
 }

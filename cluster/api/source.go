@@ -86,7 +86,15 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	if err := x.node.SyncCatalog(ctx); err != nil {
 		return err
 	}
-	ch, old, err := x.boundSource(stmt, sch, x.bindOptions(sch))
+	opt := x.bindOptions(sch)
+	var differences []diag.Warning
+	if x.req.Dialect == ast.PostgreSQL {
+		opt.Differs = func(w diag.Warning) { differences = append(differences, w) }
+	}
+	ch, old, err := x.boundSource(stmt, sch, opt)
+	if err == nil && x.req.Dialect == ast.PostgreSQL {
+		err = x.refuseMappingOfTwoMeanings(stmt, differences)
+	}
 	if err != nil {
 		return err
 	}

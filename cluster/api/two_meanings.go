@@ -18,7 +18,7 @@ import (
 
 // settleMeaning gives the execution of such a statement a tree with that meaning, or returns its refusal.
 func (x *execution) settleMeaning() error {
-	if err := x.refuseSendTimeOfTwoZones(); err != nil {
+	if err := x.refuseTimesOfTwoZones(); err != nil {
 		return err
 	}
 	t := x.tree
@@ -70,7 +70,7 @@ func overlaps(root ast.Expr) func(ast.Expr) bool {
 	}
 }
 
-// divisionRefusal is an error of ambiguousDivision.
+// divisionRefusal is an error of bind.AmbiguousDivision.
 type divisionRefusal struct{ error }
 
 func (r divisionRefusal) Unwrap() error { return r.error }
@@ -79,7 +79,7 @@ func (r divisionRefusal) Unwrap() error { return r.error }
 func withMeaning(x *execution, written, meant ast.Expr, caller bind.Caller, sch *schema.Schema) (ast.Expr, error) {
 	opt := x.bindOptions(sch)
 	if x.req.DialectIsDefault {
-		opt.OnIntegerDivision = func(division *ast.Binary) error { return divisionRefusal{ambiguousDivision(x.req.Text, division)} }
+		opt.OnIntegerDivision = func(division *ast.Binary) error { return divisionRefusal{bind.AmbiguousDivision(x.req.Text, division)} }
 	}
 	form, err := bind.WithMeaning(written, meant, caller, sch, opt)
 	segment, isSegment := x.tree.stmt.(*ast.CreateSegment)

@@ -248,8 +248,8 @@ func exactArguments(x *ast.Call, args []operand) error {
 
 // postgresDiv binds div, the quotient without its fraction.
 func (b *binder) postgresDiv(x *ast.Call, args []operand) (plan.Expr, error) {
-	b.keys.toNumber(&args[0])
-	b.keys.toNumber(&args[1])
+	b.coerceToNumber(&args[0])
+	b.coerceToNumber(&args[1])
 	if err := exactArguments(x, args); err != nil {
 		return nil, err
 	}

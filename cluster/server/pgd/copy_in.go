@@ -47,6 +47,11 @@ func (c *conn) copyIn(ctx context.Context, p *portal) (tag string, _ error) {
 		missing := names.UnknownTarget(sch, ast.Ident{Name: p.copy.table})
 		return "", missing.WithHint("%s", phrase.JoinHints(missing.Hint, "CREATE EVENT makes one for events"))
 	}
+	if where := p.copy.loading.Where; where != nil && c.settings.dialect == ast.PostgreSQL {
+		if err := bind.RefuseDivisionOfCells(p.text, where); err != nil {
+			return "", err
+		}
+	}
 	stream := &copyStream{c: c, ctx: ctx}
 	table := tableColumns(p.session, sch, p.copy.table)
 	rows, err := newCopyReader(stream, p.copy, table, c.settings.zone)

@@ -75,6 +75,21 @@ func TestCopyIn(t *testing.T) {
 	c.script("SELECT id FROM contacts ORDER BY id", `<id:25> ["a"] ["b"] ["c"] ["d"] ["g"] SELECT 5 Z:I`)
 }
 
+func TestFilterOfCopyHasOneMeaning(t *testing.T) {
+	s := newServer(t, Config{})
+	s.local("CREATE EVENT buy (n INT)")
+	c := s.connect()
+	const rows = "a,2026-01-01T20:00:00Z,31\nb,2026-01-01T10:00:00Z,30\nc,2026-01-01T20:00:00Z,40\n"
+	const load = "COPY buy (contact, time, n) FROM STDIN (FORMAT csv, DRY_RUN) WHERE "
+	c.script("SET muster.dialect = 'postgresql'; SET TIME ZONE 'Asia/Tokyo'", "… Z:I")
+	c.copyIn(load+"time >= '2026-01-02' AND n < 40", rows, "…2 rows left out… Z:I")
+	c.script(load+"n / 10 = 3", "ERROR:22023…write n * 1.0 / 10 to keep it, or div(n, 10) to drop it… Z:I")
+	c.copyIn(load+"div(n, 10) = 3", rows, "…1 row left out… Z:I")
+	c.copyIn(load+"n * 1.0 / 10 = 3", rows, "…2 rows left out… Z:I")
+	c.script("SET muster.dialect = 'muster'", "… Z:I")
+	c.copyIn(load+"n / 10 = 3", rows, "…2 rows left out… Z:I")
+}
+
 func TestCopyComparesWithWhatIsStored(t *testing.T) {
 	s := newServer(t, Config{})
 	s.local("CREATE EVENT buy (n INT)")

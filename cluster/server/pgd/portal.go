@@ -104,7 +104,6 @@ func (c *conn) execute(p *portal, limit int64) error {
 // executing is running for a portal that runs to its end at once.
 func (c *conn) executing(ctx context.Context, cancel context.CancelCauseFunc, p *portal) (done func()) {
 	stop := c.running(cancel, !p.changes())
-	c.warnOfZone(p)
 	return func() {
 		stop()
 		c.seen.Join(consistency.Of(ctx).Token())

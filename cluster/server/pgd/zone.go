@@ -102,24 +102,3 @@ func (c *conn) firstZone(value string) {
 		})
 	}
 }
-
-var dayOrParameter = regexp.MustCompile(`'\d{4}-\d\d|\$\w`)
-
-var verbsOfWrites = []string{"insert", "update", "delete", "copy", "upsert", "track", "merge", "subscribe", "unsubscribe"}
-
-// warnOfZone tells the client if a definition or a send may have times that are not read in the connection's zone.
-func (c *conn) warnOfZone(p *portal) {
-	if c.settings.zone.Name() == c.baseZone.Name() || !p.changes() || slices.Contains(verbsOfWrites, p.verb) {
-		return
-	}
-	exception := ""
-	if c.settings.dialect == ast.PostgreSQL && (p.verb == "create" || p.verb == "alter") {
-		exception = ", except in a saved condition or an audience"
-	}
-	if dayOrParameter.MatchString(p.text) {
-		c.warn("", diag.Warning{
-			Msg:  "this statement reads a time without a zone in the base's time zone " + c.baseZone.Name() + ", not in the connection's" + exception,
-			Hint: "write times with their offset, as in '2026-04-01 10:00+02'",
-		})
-	}
-}

@@ -70,7 +70,8 @@ func TestSegmentsKeepTheBasesZone(t *testing.T) {
 		"COUNT IN SEGMENT night AND hour(seen) = 0", refused,
 		"SELECT id FROM segments.latest", refused,
 		"UPDATE contacts SET age = 1 WHERE IN SEGMENT night", refused,
-		"CREATE SEGMENT early AS seen < '2025-04-01'", "WARNING(this statement reads a time…) … Z:I",
+		"CREATE SEGMENT early AS seen < '2025-04-01'", "ERROR:22023…this time has no offset… Z:I",
+		"CREATE SEGMENT early AS seen < '2025-04-01 00:00+02'", "… CREATE Z:I",
 		"COUNT IN SEGMENT early", `… ["0"] …`,
 	)
 }
