@@ -13,7 +13,7 @@ import (
 // earlier view pays by what has changed since. The parts are valid as long as the view.
 func ImageParts(v *View) []section.Part {
 	l := &partList{View: v}
-	parts := section.JoinSmall(append([]section.Part{l.head(newestImage)}, l.idParts(newestImage)...))
+	parts := section.JoinSmall(append([]section.Part{l.head()}, l.idParts()...))
 
 	var dictionaries []section.Part
 	for k := range v.cols {
@@ -56,9 +56,9 @@ func (l *partList) marker(name string, kind uint32) section.Part {
 	return l.part(name, kind, section.Version(kind), 0, func(*section.Encoder) {})
 }
 
-func (l *partList) head(format uint64) section.Part {
+func (l *partList) head() section.Part {
 	var head bytes.Buffer
-	_ = section.NewWriter(&head).Section(sectionHead, l.appendHead(new(section.Encoder), format)) // a buffer never fails
+	_ = section.NewWriter(&head).Section(sectionHead, l.appendHead(new(section.Encoder))) // a buffer never fails
 	return section.EncodedPart("head", head.Bytes())
 }
 
@@ -74,16 +74,12 @@ func (r *roster) versionOfChunk(c int) section.Version {
 	return section.Version(sectionMember).With(uint64(r.id), uint64(c), r.parts[c].changed)
 }
 
-func (l *partList) idParts(format uint64) (parts []section.Part) {
+func (l *partList) idParts() (parts []section.Part) {
 	for c, ids := range l.ids {
 		parts = append(parts, l.part(fmt.Sprintf("c%d-ids", c), sectionIDs, l.versionOfIDs(c), ids.values.ImageBytes(), func(e *section.Encoder) {
 			section.Array(e, l.live[c].words)
 			e.Bool(ids.numeric())
-			if format > undividedImage {
-				ids.values.AppendBulkImage(e)
-			} else {
-				ids.values.AppendImage(e)
-			}
+			ids.values.AppendImage(e)
 		}))
 	}
 	return parts
@@ -98,7 +94,11 @@ func (l *partList) dictionary(col *attrColumn) section.Part {
 		version = version.With(uint64(col.dict.Version(state)))
 	}
 	return l.part(fmt.Sprint("a", col.id), sectionColumn, version, state.ImageBytes(), func(e *section.Encoder) {
-		col.appendHead(e, 0, state)
+		e.Uint(uint64(col.id))
+		e.Uint(0) // no sectionChunk follows
+		if col.dict != nil {
+			col.dict.AppendImage(e, state)
+		}
 	})
 }
 
@@ -112,7 +112,7 @@ func (l *partList) attributeParts(c int) (parts []section.Part) {
 		parts = append(parts, l.part(name, sectionAttrChunk, col.versionOfChunk(c), size, func(e *section.Encoder) {
 			e.Uint(uint64(col.id))
 			e.Uint(uint64(c))
-			col.chunks[c].AppendBulkImage(e)
+			col.chunks[c].AppendImage(e)
 		}))
 	}
 	return parts

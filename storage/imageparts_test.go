@@ -3,7 +3,6 @@ package storage
 import (
 	"bytes"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -129,19 +128,6 @@ func TestPartHashesSeeOnlyTheOrderWithinAnInstant(t *testing.T) {
 	}
 	if sum(second, first, later, other) == want || sum(first, second, event{2, 1, 3}, other) == want || sum(first, second, event{1, 2, 3}, other) == want {
 		t.Error("the sum misses the order, a contact or a time")
-	}
-}
-
-// checkOlderImages reads the shard back from each format that a rolling upgrade writes.
-func (w *world) checkOlderImages() {
-	for _, write := range []func(*View, io.Writer) error{WriteUndividedImage, WriteDenseImage, WritePlainImage} {
-		var image bytes.Buffer
-		write(&w.s.View, &image)
-		s, err := ReadImage(w.s.arena.Allocator(), &image)
-		if err != nil || new(PartHashes).Sum(&s.View) != new(PartHashes).Sum(&w.s.View) {
-			w.fatalf("an older image holds another state: %v", err)
-		}
-		s.Free()
 	}
 }
 

@@ -442,7 +442,6 @@ func (w *world) step() {
 
 // restore replaces the shard by one read from its image.
 func (w *world) restore() {
-	w.checkOlderImages()
 	var first, second bytes.Buffer
 	if err := WriteImage(&w.s.View, &first); err != nil {
 		w.fatalf("WriteImage: %v", err)

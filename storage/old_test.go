@@ -57,6 +57,47 @@ func oldVersion(t *testing.T, version string) {
 	}
 }
 
+// TestOldImages reads one shard in each encoding from before ImageParts. Release 0.3.0 wrote the files and gave the hash. The shard has
+// two chunks, sparse attributes, members, packed blocks of every type, and two event types that share a dictionary.
+func TestOldImages(t *testing.T) {
+	const (
+		stateHash   = 0xc9846bd37a4dcf81
+		page, cart  = 3, 4
+		url         = schema.FirstPropID + 1
+		leastSparse = 4
+	)
+	for _, name := range []string{"plain", "dense", "undivided"} {
+		t.Run(name, func(t *testing.T) {
+			s, err := ReadImage(slab.New(), bytes.NewReader(oldImage(t, name)))
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer s.Free()
+			if got := StateHash(&s.View); got != stateHash {
+				t.Errorf("the image holds state %x", got)
+			}
+			if got := sparseChunks(s); got < leastSparse {
+				t.Errorf("only %d chunks are sparse after reading", got)
+			}
+			if texts := s.Events.Texts(page, url); texts == nil || texts != s.Events.Texts(cart, url+1) {
+				t.Error("properties of one name do not share their dictionary")
+			}
+			var image bytes.Buffer
+			if err := WriteImage(&s.View, &image); err != nil {
+				t.Fatal(err)
+			}
+			back, err := ReadImage(slab.New(), &image)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer back.Free()
+			if got := StateHash(&back.View); got != stateHash {
+				t.Errorf("written again, the image holds state %x", got)
+			}
+		})
+	}
+}
+
 func oldImage(t *testing.T, version string) []byte {
 	t.Helper()
 	f, err := os.Open("testdata/" + version + ".image.gz")

@@ -8,23 +8,13 @@ import (
 
 // AppendImage appends a chunk that has values to an image: the rows of its places, none if it is dense, and then its cells.
 func (a AttrChunk) AppendImage(e *section.Encoder) {
-	a.appendPlaces(e)
-	a.values.AppendImage(e)
-}
-
-// AppendBulkImage is AppendImage with the cells as Chunk.AppendBulkImage writes them.
-func (a AttrChunk) AppendBulkImage(e *section.Encoder) {
-	a.appendPlaces(e)
-	a.values.AppendBulkImage(e)
-}
-
-func (a AttrChunk) appendPlaces(e *section.Encoder) {
 	if a.index == nil {
 		e.Uint(0)
 	} else {
 		e.Uint(uint64(len(a.index.rows)))
 		section.Array(e, a.index.rows)
 	}
+	a.values.AppendImage(e)
 }
 
 // ReadAttrChunk reads a chunk of n rows that AttrChunk.AppendImage wrote. It returns the zero value if the bytes are not right; the

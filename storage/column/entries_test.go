@@ -35,7 +35,7 @@ func TestTextsOfAllLengths(t *testing.T) {
 		c.AppendText([]byte(texts[i]))
 	}
 	var e, again section.Encoder
-	c.AppendImage(&e)
+	c.appendRowImage(&e)
 	d := section.NewDecoder(e.B)
 	back := ReadChunk(d, a, c.Type(), nil, len(texts))
 	if err := d.End(); err != nil {
@@ -52,7 +52,7 @@ func TestTextsOfAllLengths(t *testing.T) {
 	if back.heap.live != c.heap.live || len(back.heap.pages) > len(c.heap.pages)+1 {
 		t.Errorf("%d bytes in %d pages, before %d in %d", back.heap.live, len(back.heap.pages), c.heap.live, len(c.heap.pages))
 	}
-	if back.AppendImage(&again); !bytes.Equal(e.B, again.B) {
+	if back.appendRowImage(&again); !bytes.Equal(e.B, again.B) {
 		t.Error("the image of what was read is another")
 	}
 	back.Free()
@@ -100,7 +100,7 @@ func TestDamagedEntries(t *testing.T) {
 				chunk.SetCodes(chunk.Len(), nil)
 			}
 		}
-		chunk.AppendImage(&e)
+		chunk.appendRowImage(&e)
 		e.B = e.B[:len(e.B)-len(c.entries)]
 		for _, entry := range c.entries {
 			e.Bytes([]byte(entry))

@@ -18,16 +18,17 @@ const (
 	flagZone              // bounds follow
 	flagSecs              // TIMESTAMP in seconds
 	flagMS                // and its milliseconds follow
-	flagBulk              // plain texts or sets are in the form of AppendBulkImage
+	flagBulk              // plain texts or sets are arrays; older images have them row by row
 	flagAll   = 1<<iota - 1
 )
 
 // AppendImage appends a chunk to an image. Chunks with equal contents and encodings have equal bytes,
-// whatever their garbage and spare room.
-func (c *Chunk) AppendImage(e *section.Encoder) { c.appendImage(e, false) }
-
-// AppendBulkImage is AppendImage with plain texts and sets as arrays, which are read several times as fast as single rows.
-func (c *Chunk) AppendBulkImage(e *section.Encoder) { c.appendImage(e, c.hasBulkForm()) }
+// whatever their garbage and spare room. Plain texts and sets are arrays, which are read several times as fast as single rows.
+func (c *Chunk) AppendImage(e *section.Encoder) {
+	c = c.imageForm()
+	c.appendHead(e, c.hasBulkForm())
+	c.appendValues(e)
+}
 
 func (c *Chunk) hasBulkForm() bool { return c.enc == Plain || c.enc == Sets }
 
@@ -40,8 +41,8 @@ func (c *Chunk) ImageBytes() int {
 	return bytes
 }
 
-func (c *Chunk) appendImage(e *section.Encoder, isBulk bool) {
-	c = c.imageForm()
+// appendHead appends all that precedes the values.
+func (c *Chunk) appendHead(e *section.Encoder, isBulk bool) {
 	e.Byte(byte(c.enc))
 	e.Byte(c.width)
 	var flags byte
@@ -62,14 +63,6 @@ func (c *Chunk) appendImage(e *section.Encoder, isBulk bool) {
 	}
 	if c.valid != nil {
 		section.Array(e, c.valid[:(c.n+63)/64])
-	}
-	switch {
-	case !isBulk:
-		c.appendValues(e)
-	case c.enc == Plain:
-		c.appendBulkTexts(e)
-	default:
-		c.appendBulkSets(e)
 	}
 }
 
@@ -100,14 +93,9 @@ func (c *Chunk) appendValues(e *section.Encoder) {
 			section.Array(e, c.ms[:c.n])
 		}
 	case Plain:
-		var buf TextBuffer
-		for i := range c.n {
-			if !c.Null(i) {
-				e.Bytes(c.TextIn(&buf, i))
-			}
-		}
+		c.appendBulkTexts(e)
 	case Sets:
-		c.appendSetEntries(e)
+		c.appendBulkSets(e)
 	}
 }
 

@@ -12,6 +12,27 @@ import (
 	"github.com/musterdb/muster/storage/slab"
 )
 
+// appendRowImage is AppendImage with plain texts and sets row by row, as images up to version 5 have them. Tests forge and
+// compare chunks in this form, whose bytes depend on the values alone.
+func (c *Chunk) appendRowImage(e *section.Encoder) {
+	if !c.hasBulkForm() {
+		c.AppendImage(e)
+		return
+	}
+	c = c.imageForm()
+	c.appendHead(e, false)
+	var buf TextBuffer
+	for i := range c.n {
+		switch {
+		case c.Null(i):
+		case c.enc == Plain:
+			e.Bytes(c.TextIn(&buf, i))
+		default:
+			e.Bytes(appendEntry(nil, c.AppendSet(nil, i)))
+		}
+	}
+}
+
 // TestTimestampExtremes: seconds and milliseconds at both ends of int64.
 func TestTimestampExtremes(t *testing.T) {
 	for _, values := range [][]int64{
@@ -43,7 +64,7 @@ func FuzzReadChunk(f *testing.F) {
 		}
 		var e section.Encoder
 		x.dict.AppendImage(&e, x.dict.Mark())
-		x.c.AppendImage(&e)
+		x.c.appendRowImage(&e)
 		f.Add(byte(k), e.B)
 	}
 	f.Fuzz(func(t *testing.T, k byte, b []byte) {
@@ -110,7 +131,7 @@ func TestBoundsOfImages(t *testing.T) {
 				f.put(i, cell{ok: !nulls || i%5 != 3, i: v, f: float64(v), text: string(rune('a' + v&3))})
 			}
 			var e section.Encoder
-			f.c.AppendImage(&e)
+			f.c.appendRowImage(&e)
 			const lo, hi = 3 + 1 + 8, 3 + 1 + 8 + 8 // behind encoding, width, flags, rows and base
 			for _, step := range []struct {
 				at, by int

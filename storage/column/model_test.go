@@ -310,9 +310,9 @@ func runModel(t *testing.T, f *fixture, r *rand.Rand, n int, seed uint64) {
 // checkImage writes the chunk and its dictionary, reads both and writes them again.
 func (f *fixture) checkImage(t *testing.T, seed uint64) {
 	t.Helper()
-	f.checkImageOf(t, seed, (*Chunk).AppendImage)
+	f.checkImageOf(t, seed, (*Chunk).appendRowImage)
 	if f.c.hasBulkForm() {
-		f.checkImageOf(t, seed, (*Chunk).AppendBulkImage)
+		f.checkImageOf(t, seed, (*Chunk).AppendImage)
 	}
 }
 
@@ -414,8 +414,8 @@ func TestRestoringLeavesNoTrace(t *testing.T) {
 			twin.put(i, v)
 			twin.c = twin.restored()
 			var want, got section.Encoder
-			f.c.AppendImage(&want)
-			twin.c.AppendImage(&got)
+			f.c.appendRowImage(&want)
+			twin.c.appendRowImage(&got)
 			if !bytes.Equal(got.B, want.B) {
 				t.Fatalf("seed %d: the images of %v differ after step %d", seed, typ, step)
 			}
@@ -426,7 +426,7 @@ func TestRestoringLeavesNoTrace(t *testing.T) {
 // restored returns the chunk as it is read from its image.
 func (f *fixture) restored() *Chunk {
 	var e section.Encoder
-	f.c.AppendImage(&e)
+	f.c.appendRowImage(&e)
 	return ReadChunk(section.NewDecoder(e.B), f.arena, f.typ, f.dict, f.c.Len())
 }
 

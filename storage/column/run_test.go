@@ -117,7 +117,7 @@ func somePresent(r *rand.Rand, n int) Present {
 
 func imageOf(c *Chunk) string {
 	var e section.Encoder
-	c.AppendImage(&e)
+	c.appendRowImage(&e)
 	return string(e.B)
 }
 

@@ -12,18 +12,6 @@ import (
 // setsImageWidth is the width that the head of a Sets chunk has in an image. The entries of the rows that are not null follow.
 const setsImageWidth = 4
 
-func (c *Chunk) appendSetEntries(e *section.Encoder) {
-	var codes []uint32
-	var entry []byte
-	for i := range c.n {
-		if !c.Null(i) {
-			codes = c.AppendSet(codes[:0], i)
-			entry = appendEntry(entry[:0], codes)
-			e.Bytes(entry)
-		}
-	}
-}
-
 // appendBulkSets appends the number of each row's codes, and then all codes.
 func (c *Chunk) appendBulkSets(e *section.Encoder) {
 	m := setScratches.Get().(*setScratch)

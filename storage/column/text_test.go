@@ -56,12 +56,12 @@ func TestEndings(t *testing.T) {
 		f := addresses(r, 9000, again)
 		f.checkImage(t, 0)
 		var image, whole section.Encoder
-		f.c.AppendImage(&image)
+		f.c.appendRowImage(&image)
 		plain := NewPlain(f.arena)
 		for i, m := range f.model {
 			store(plain, i, m)
 		}
-		if plain.AppendImage(&whole); !bytes.Equal(image.B, whole.B) || plain.endings != nil {
+		if plain.appendRowImage(&whole); !bytes.Equal(image.B, whole.B) || plain.endings != nil {
 			t.Fatal("the image is not that of whole texts")
 		}
 		back, clone := ReadChunk(section.NewDecoder(image.B), f.arena, f.typ, f.dict, len(f.model)), f.c.Clone()
@@ -259,7 +259,7 @@ func TestBulkImageOfAddresses(t *testing.T) {
 	f.put(3, cell{ok: true, text: "me@own-domain.org"})
 	f.put(3, cell{})
 	var image section.Encoder
-	f.c.AppendBulkImage(&image)
+	f.c.AppendImage(&image)
 	if bytes.Contains(image.B, []byte("own-domain")) {
 		t.Error("the image has the domain of a deleted address")
 	}

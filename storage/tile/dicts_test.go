@@ -119,25 +119,6 @@ func (w *world) checkOnlyUsed() {
 	}
 }
 
-// throughPlainImage returns a world whose store was read from an image as older programs write it.
-func (w *world) throughPlainImage() *world {
-	w.t.Helper()
-	var img bytes.Buffer
-	if _, err := w.s.WritePlainTo(&img); err != nil {
-		w.t.Fatal(err)
-	}
-	c := *w
-	c.alloc = slab.New()
-	c.arena = slab.NewArena(c.alloc)
-	var err error
-	if c.s, err = Read(&img, c.arena); err != nil {
-		w.t.Fatal(err)
-	}
-	c.do(c.setSchema)
-	c.s.ShareAll()
-	return &c
-}
-
 func (w *world) free() {
 	w.t.Helper()
 	w.s.Free()
@@ -166,12 +147,9 @@ func TestTextModel(t *testing.T) {
 		}
 		w.arena.Release(held.epoch)
 
-		if old := w; step%4 == 1 {
+		if old := w; step%2 == 1 {
 			w = old.restored()
 			w.do(w.setSchema)
-			old.free()
-		} else if step%4 == 3 {
-			w = old.throughPlainImage()
 			old.free()
 		}
 	}
@@ -219,7 +197,7 @@ func TestPropertiesOfOneNameShare(t *testing.T) {
 		t.Error("a property with few texts has lost its own dictionary")
 	}
 	w.appendKeyed(&w.sc.Events[1], 200, firstDay, from(200, "uuid"))
-	for name, w := range map[string]*world{"": w, "an image": w.restored(), "a plain image": w.throughPlainImage()} {
+	for name, w := range map[string]*world{"": w, "an image": w.restored()} {
 		if w.keys(1) != w.keys(0) || w.keys(2) == w.keys(0) || w.keys(0).Len() > 7000 {
 			t.Errorf("after %q the dictionaries have %d, %d and %d texts", name, w.keys(0).Len(), w.keys(1).Len(), w.keys(2).Len())
 		}

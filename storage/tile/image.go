@@ -17,7 +17,7 @@ const (
 	imageVersion = 4
 	// undividedVersion has each tile in one section, after the dictionaries of its type.
 	undividedVersion = 3
-	// plainVersion has a dictionary of plain texts for each property (imageplain.go). Version 1, which Read reads too, is the
+	// plainVersion has a dictionary of plain texts for each property (upgrade_image.go). Version 1, which Read reads too, is the
 	// same without types of objects.
 	plainVersion = 2
 )
@@ -26,7 +26,7 @@ const (
 	secHead     = 1 + iota // version u32, number of types u32
 	secType                // see imageWriter.writeType
 	secDict                // up to plainVersion: slot u16, 0 texts or 1 sets u8, count u32, then length u32 and bytes of each
-	secTile                // up to undividedVersion: see imageWriter.writeTile
+	secTile                // up to undividedVersion: chunk u32, todo u32, then as imageWriter.writeBlocks
 	secEnd                 // nothing
 	secDictHead            // see imageWriter.writeDict
 	secDictPart            // of the dictionary whose head came last: a part as column.Dict.WriteParts gives it
@@ -36,48 +36,18 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// WriteTo writes an undivided image of the view. Dropped properties, free room and indexes are left out, lifetime
-// columns too: reading makes them again.
-func (v *View) WriteTo(w io.Writer) (int64, error) { return v.write(w, undividedVersion, storedFlags) }
-
-// WriteUnsettledTo is WriteTo for programs from before Settle. It unpacks all vectors.
-func (v *View) WriteUnsettledTo(w io.Writer) (int64, error) {
-	return v.write(w, undividedVersion, flagIDs)
-}
-
-// WritePlainTo is WriteUnsettledTo in the format before dictionaries were packed and shared, for programs that know no other.
-func (v *View) WritePlainTo(w io.Writer) (int64, error) { return v.write(w, plainVersion, flagIDs) }
-
-func (v *View) write(w io.Writer, version uint32, flags uint8) (int64, error) {
-	iw := v.newImageWriter(w, version, flags)
-	iw.writeHead(v)
-	for i := range v.types {
-		iw.writeUndivided(&v.types[i])
-	}
-	iw.section(secEnd)
-	return iw.n, iw.err
-}
-
 // imageWriter gathers the payload of one section; the first error stays.
 type imageWriter struct {
 	w   io.Writer
 	buf []byte
-	n   int64
 	err error
 
-	version  uint32
-	flags    uint8 // those of blocks that the reader knows
 	released map[*column.Dict]int
 	written  map[*column.Dict]imageProp // the first property of each dictionary so far
-
-	// For plainVersion:
-	recoded map[uint16]*codeRanks // by slot, of the type at hand
-	scratch scratch
-	values  []byte
 }
 
-func (v *View) newImageWriter(w io.Writer, version uint32, flags uint8) *imageWriter {
-	return &imageWriter{w: w, version: version, flags: flags, released: v.released, written: map[*column.Dict]imageProp{}}
+func (v *View) newImageWriter(w io.Writer) *imageWriter {
+	return &imageWriter{w: w, released: v.released, written: map[*column.Dict]imageProp{}}
 }
 
 // restart sends the next sections elsewhere, also after an error.
@@ -88,7 +58,7 @@ func (w *imageWriter) restart(out io.Writer) {
 }
 
 func (w *imageWriter) writeHead(v *View) {
-	w.u32(w.version)
+	w.u32(imageVersion)
 	w.u32(uint32(len(v.types)))
 	w.section(secHead)
 }
@@ -107,10 +77,7 @@ func (w *imageWriter) section(kind uint8) {
 	binary.LittleEndian.PutUint64(head[1:], uint64(len(w.buf)))
 	binary.LittleEndian.PutUint32(head[9:], sumOf(kind, w.buf))
 	for _, b := range [][]byte{head[:], w.buf} {
-		n, err := w.w.Write(b)
-		w.n += int64(n)
-		if err != nil {
-			w.err = err
+		if _, w.err = w.w.Write(b); w.err != nil {
 			return
 		}
 	}
@@ -148,20 +115,6 @@ func (w *imageWriter) writeType(t *eventType) []int {
 	return slots
 }
 
-func (w *imageWriter) writeUndivided(t *eventType) {
-	slots := w.writeType(t)
-	if w.version == plainVersion {
-		w.writePlainDicts(t, slots)
-	} else {
-		w.writeDicts(t, slots, func(_ imageProp, _ uint8, d *column.Dict, m column.DictMark) { d.WriteParts(m, w.writeDictPart) })
-	}
-	for c, tile := range t.tiles {
-		if tile != nil {
-			w.writeTile(c, tile, slots)
-		}
-	}
-}
-
 func flagIf(b bool) uint8 {
 	if b {
 		return 1
@@ -169,17 +122,10 @@ func flagIf(b bool) uint8 {
 	return 0
 }
 
-// writeTile writes chunk u32, todo u32, number of blocks u32, then per block span u32, k u8, bytes of a
+// writeBlocks writes their number u32, then per block span u32, k u8, bytes of a
 // residual u8, flags u8 (storedFlags), number of vectors u16, events u32, rows, times, residuals, ids; then per
 // vector slot u16, width u8, flags u8, base i64, min i64, max i64, values and validity words. Packed values begin with
 // their number of words, u32.
-func (w *imageWriter) writeTile(chunk int, t *Tile, slots []int) {
-	w.u32(uint32(chunk))
-	w.u32(t.todo)
-	w.writeBlocks(t.blocks, slots)
-	w.section(secTile)
-}
-
 func (w *imageWriter) writeBlocks(blocks []Block, slots []int) {
 	w.u32(uint32(len(blocks)))
 	for _, b := range blocks {
@@ -191,7 +137,7 @@ func (w *imageWriter) writeBlock(h *header, slots []int) {
 	w.u32(h.span)
 	w.u8(h.k)
 	w.u8(h.resw)
-	w.u8(h.flags & w.flags)
+	w.u8(h.flags & storedFlags)
 	nl := uint16(0)
 	for _, l := range h.vectorList() {
 		if slots[l.slot] >= 0 {
@@ -214,26 +160,20 @@ func (w *imageWriter) writeBlock(h *header, slots []int) {
 }
 
 func (w *imageWriter) writeVector(h *header, l *vector, slot int) {
-	stored, values := *l, h.vectorBytes(l)
-	if ranks := w.recoded[l.slot]; ranks != nil {
-		stored, values = w.recode(h, l, ranks)
-	} else if l.packed > 0 && w.flags&flagPacked == 0 {
-		stored.packed = 0
-		values = bytesOf(h.unpacked(l, w.scratch.cells.unpacked.allocate))[:stored.bytesFor(int(h.n))]
-	}
-	if stored.packed > 0 {
-		stored.flags |= vectorPacked
+	flags := l.flags
+	if l.packed > 0 {
+		flags |= vectorPacked
 	}
 	w.u16(uint16(slot))
-	w.u8(stored.width)
-	w.u8(stored.flags)
-	w.u64(uint64(stored.base))
-	w.u64(uint64(stored.publishedMin(h.info.props[l.slot].typ.Kind)))
-	w.u64(uint64(stored.max))
-	if stored.packed > 0 {
-		w.u32(stored.packed)
+	w.u8(l.width)
+	w.u8(flags)
+	w.u64(uint64(l.base))
+	w.u64(uint64(l.publishedMin(h.info.props[l.slot].typ.Kind)))
+	w.u64(uint64(l.max))
+	if l.packed > 0 {
+		w.u32(l.packed)
 	}
-	raw(w, values)
+	raw(w, h.vectorBytes(l))
 	if l.flags&vectorNulls != 0 {
 		raw(w, h.words(l.voff)[:(h.n+63)/64])
 	}

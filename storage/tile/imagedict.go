@@ -27,12 +27,9 @@ const (
 	dictEarlier = 2 // that of an earlier property
 )
 
-// dictBody writes the parts of a dictionary, now or later.
-type dictBody func(at imageProp, which uint8, d *column.Dict, m column.DictMark)
-
-// writeDicts writes the dictionaries of a type's properties whole, so that a store read from the image gives new
+// addDicts adds the dictionaries of a type's properties whole, so that a store read from the image gives new
 // texts the same codes.
-func (w *imageWriter) writeDicts(t *eventType, slots []int, body dictBody) {
+func (l *partList) addDicts(t *eventType, slots []int) {
 	for i, marks := range t.lens() {
 		p := &t.info.props[i]
 		if slots[i] < 0 || p.texts == nil {
@@ -40,15 +37,16 @@ func (w *imageWriter) writeDicts(t *eventType, slots []int, body dictBody) {
 		}
 		at := imageProp{t.info.id, slots[i]}
 		if p.sets != nil {
-			w.writeDict(at, dictOfSets, p.sets, marks.sets, false, body)
+			l.addDict(at, dictOfSets, p.sets, marks.sets, false)
 		}
-		w.writeDict(at, dictOfTexts, p.texts, marks.texts, p.shared, body)
+		l.addDict(at, dictOfTexts, p.texts, marks.texts, p.shared)
 	}
 }
 
-// writeDict writes a head of slot u16, which dictionary u8 and whose u8. For that of an earlier property, its type u32 and slot
+// addDict adds a head of slot u16, which dictionary u8 and whose u8. For that of an earlier property, its type u32 and slot
 // u16 follow. Else the events released u64 do, and then the parts.
-func (w *imageWriter) writeDict(at imageProp, which uint8, d *column.Dict, m column.DictMark, shared bool, body dictBody) {
+func (l *partList) addDict(at imageProp, which uint8, d *column.Dict, m column.DictMark, shared bool) {
+	w := l.writer
 	w.u16(uint16(at.slot))
 	w.u8(which)
 	if first, written := w.written[d]; written {
@@ -62,7 +60,7 @@ func (w *imageWriter) writeDict(at imageProp, which uint8, d *column.Dict, m col
 	w.u8(flagIf(shared))
 	w.u64(uint64(w.released[d]))
 	w.section(secDictHead)
-	body(at, which, d, m)
+	l.addDictParts(at, which, d, m)
 }
 
 func (w *imageWriter) writeDictPart(part []byte) {

@@ -11,10 +11,11 @@ import (
 )
 
 // ImageParts returns the image of the view in parts: the types with their dictionaries, the groups of blocks, and the end.
+// Dropped properties, free room and indexes are left out, lifetime columns too: reading makes them again.
 // The versions hold among the views of one store.
 func (v *View) ImageParts() []section.Part {
 	list := &partList{}
-	w := v.newImageWriter(&list.pending, imageVersion, storedFlags)
+	w := v.newImageWriter(&list.pending)
 	list.writer = w
 	w.writeHead(v)
 	slots := make(map[*eventType][]int, len(v.types))
@@ -22,7 +23,7 @@ func (v *View) ImageParts() []section.Part {
 	for i := range v.types {
 		t := &v.types[i]
 		slots[t] = w.writeType(t)
-		w.writeDicts(t, slots[t], list.addDict)
+		list.addDicts(t, slots[t])
 		chunks = max(chunks, len(t.tiles))
 	}
 	list.addPending("types")
@@ -60,7 +61,7 @@ func (l *partList) add(name string, version section.Version, size int, write fun
 	}})
 }
 
-func (l *partList) addDict(at imageProp, which uint8, d *column.Dict, m column.DictMark) {
+func (l *partList) addDictParts(at imageProp, which uint8, d *column.Dict, m column.DictMark) {
 	name := fmt.Sprintf("e%d-%d", at.event, 2*at.slot+int(which))
 	l.addPending(name)
 	for _, run := range d.ImageRuns(m) {

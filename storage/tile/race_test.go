@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -52,8 +53,8 @@ func TestReadersBesideTheWriter(t *testing.T) {
 				t.Error("a pinned view changed")
 			}
 			var a, b bytes.Buffer
-			_, err := v.WriteTo(&a)
-			_, err2 := v.WriteTo(&b)
+			err := section.WriteParts(&a, v.ImageParts())
+			err2 := section.WriteParts(&b, v.ImageParts())
 			if err != nil || err2 != nil || !bytes.Equal(a.Bytes(), b.Bytes()) {
 				t.Error("a pinned image changed")
 			}

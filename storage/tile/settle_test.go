@@ -1,14 +1,11 @@
 package tile
 
 import (
-	"bytes"
-	"io"
 	"slices"
 	"testing"
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
-	"github.com/musterdb/muster/storage/slab"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -92,27 +89,5 @@ func TestRemovalLeavesBlocksPacked(t *testing.T) {
 	w.do(func(tx *Tx) { tx.Sweep(0, dead, Cursor{}, 1<<30) })
 	if slices.ContainsFunc(w.blocks(), func(b Block) bool { return !b.h.has(flagPacked) }) {
 		t.Error("a removal has unpacked a block")
-	}
-}
-
-func TestOlderImagesAreUnpacked(t *testing.T) {
-	w := newWorld(t, testseed.Draw(t))
-	e := &w.sc.Events[0]
-	w.do(func(tx *Tx) { w.append(tx, e, orderLines(e, 2000)) })
-	w.do(w.appendSome)
-	w.settleBy(historyEnd+1000*day, testSettling)
-	for _, write := range []func(io.Writer) (int64, error){w.s.WriteUnsettledTo, w.s.WritePlainTo} {
-		var img bytes.Buffer
-		if _, err := write(&img); err != nil {
-			t.Fatal(err)
-		}
-		s, err := Read(&img, slab.NewArena(slab.New()))
-		if err != nil {
-			t.Fatal(err)
-		}
-		check(t, &s.View, w.sc, w.freeze())
-		if slices.ContainsFunc((&world{s: s}).blocks(), func(b Block) bool { return b.h.has(flagMerged | flagPacked) }) {
-			t.Fatal("a block has a flag that older programs refuse")
-		}
 	}
 }

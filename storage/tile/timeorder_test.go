@@ -82,17 +82,15 @@ func TestLeastCodesAreDerived(t *testing.T) {
 		b.Props[0].Texts.AppendString(strconv.Itoa(i))
 	}
 	w.do(func(tx *Tx) { w.append(tx, e, b) })
-	var known, unknown bytes.Buffer
 	restored := w.restored()
-	restored.s.WriteTo(&known)
+	known := image(t, &restored.s.View)
 	for _, b := range restored.blocks() {
 		if lo, _, _ := b.PropBounds(prop); lo != int64(b.Prop(prop).Code(0)) {
 			t.Errorf("the least code is %d, want %d", lo, b.Prop(prop).Code(0))
 		}
 		b.h.vectorOf(prop).min = 0
 	}
-	restored.s.WriteTo(&unknown)
-	if !bytes.Equal(known.Bytes(), unknown.Bytes()) {
+	if !bytes.Equal(known, image(t, &restored.s.View)) {
 		t.Error("an image has least codes, which an older program would not keep right")
 	}
 }
