@@ -64,8 +64,16 @@ func (m *dictModel) check(t *testing.T, d *Dict) {
 	}
 }
 
+// partsOf returns the parts of a state with all codes in the hash table, as older images have them.
 func partsOf(d *Dict, m DictMark) (parts [][]byte) {
-	d.WriteParts(m, func(part []byte) { parts = append(parts, slices.Clone(part)) })
+	emit := func(part []byte) { parts = append(parts, slices.Clone(part)) }
+	var e section.Encoder
+	n := uint32(m.n)
+	d.writeTexts(&e, m, 0, min(n, d.headLen), emit)
+	d.writeSegments(&e, m, 0, d.segmentsOf(m), emit)
+	if n > 0 && m.index != nil {
+		m.index.writeParts(&e, n, emit)
+	}
 	return parts
 }
 

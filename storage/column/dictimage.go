@@ -24,18 +24,6 @@ const (
 // partBytes is the size at which a part of texts or slots ends.
 const partBytes = 1 << 20
 
-// WriteParts calls emit with each part of the compact image of a state; the bytes are valid during the call. The writer may
-// be adding more. Equal states give equal parts.
-func (d *Dict) WriteParts(m DictMark, emit func(part []byte)) {
-	var e section.Encoder
-	n := uint32(m.n)
-	d.writeTexts(&e, m, 0, min(n, d.headLen), emit)
-	d.writeSegments(&e, m, 0, d.segmentsOf(m), emit)
-	if n > 0 && m.index != nil {
-		m.index.writeParts(&e, n, emit)
-	}
-}
-
 // segmentsOf returns the number of segments that a state has begun.
 func (d *Dict) segmentsOf(m DictMark) int {
 	if uint32(m.n) <= d.headLen {
@@ -108,7 +96,7 @@ func (x *dictIndex) writeParts(e *section.Encoder, n uint32, emit func([]byte)) 
 	}
 }
 
-// DictReader fills an empty dictionary, which has no readers yet, from the parts that WriteParts gave. After an error the
+// DictReader fills an empty dictionary, which has no readers yet, from the parts that ImageRuns gave. After an error the
 // dictionary can only be freed.
 //
 // It checks all that memory depends on, and that the table has each code once. That a code lies where its text's hash

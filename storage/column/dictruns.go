@@ -13,7 +13,7 @@ type ImageRun struct {
 	Name    string
 	Version section.Version
 	Bytes   int
-	Write   func(emit func(part []byte))
+	Write   func(emit func(part []byte)) // the bytes of a part are valid during the call
 }
 
 const (
@@ -24,8 +24,9 @@ const (
 	tableBits = 5
 )
 
-// ImageRuns is WriteParts in runs, of which new texts change only the last one of texts. They would change the hash table all over,
-// so that lags behind by up to a sixteenth of the codes, which the reader hashes.
+// ImageRuns returns the compact image of a state, in runs of parts. The writer may be adding more, and equal states give equal parts.
+// New texts change only the last run of texts. They would change the hash table all over, so that lags behind by up to a sixteenth
+// of the codes, which the reader hashes.
 func (d *Dict) ImageRuns(m DictMark) []ImageRun {
 	n := uint32(m.n)
 	if n == 0 {

@@ -14,9 +14,8 @@ import (
 // (4), payload; all numbers little endian. A head comes first, then per event type its description and its
 // dictionaries, then the groups of blocks, and an end. Equal views give equal bytes.
 const (
+	// imageVersion has groups of blocks. Version 3 has each tile in one section, after the dictionaries of its type.
 	imageVersion = 4
-	// undividedVersion has each tile in one section, after the dictionaries of its type.
-	undividedVersion = 3
 	// plainVersion has a dictionary of plain texts for each property (upgrade_image.go). Version 1, which Read reads too, is the
 	// same without types of objects.
 	plainVersion = 2
@@ -26,10 +25,10 @@ const (
 	secHead     = 1 + iota // version u32, number of types u32
 	secType                // see imageWriter.writeType
 	secDict                // up to plainVersion: slot u16, 0 texts or 1 sets u8, count u32, then length u32 and bytes of each
-	secTile                // up to undividedVersion: chunk u32, todo u32, then as imageWriter.writeBlocks
+	secTile                // up to version 3: chunk u32, todo u32, then as imageWriter.writeBlocks
 	secEnd                 // nothing
 	secDictHead            // see imageWriter.writeDict
-	secDictPart            // of the dictionary whose head came last: a part as column.Dict.WriteParts gives it
+	secDictPart            // of the dictionary whose head came last: a part as column.Dict.ImageRuns gives it
 	secBlocks              // see imageWriter.writeBlockGroup
 	secLastBlocks
 )
