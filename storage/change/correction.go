@@ -15,9 +15,6 @@ func IsHidden(c Column) bool {
 	return c.ID == uint32(schema.PropSerial) || c.ID == uint32(schema.PropOrigin)
 }
 
-// NeedsSerials says whether the part is unknown to the programs before data format 14.
-func (t *Track) NeedsSerials() bool { return t.Corrects || slices.ContainsFunc(t.Props, IsHidden) }
-
 // IsReplacedBy says whether the part that follows d has a row for each event that d removes.
 func (d *DeleteEvents) IsReplacedBy(next Part) bool {
 	t, ok := next.(*Track)

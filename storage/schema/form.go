@@ -166,19 +166,3 @@ func (f Form) after(c *Conversion, was Type) Form {
 	}
 	return f
 }
-
-// HasForms says whether the schema holds anything that programs before version 3 of the cluster do not know.
-func (s *Schema) HasForms() bool {
-	formed := func(p Property) bool { return p.Form != Form{} }
-	return s.Options.KeepKinds ||
-		slices.ContainsFunc(s.Attrs, func(a Attribute) bool { return a.Form != Form{} }) ||
-		slices.ContainsFunc(s.Events, func(e EventType) bool { return e.TimeForm != Form{} || slices.ContainsFunc(e.Props, formed) }) ||
-		slices.ContainsFunc(s.Conversions, func(c Conversion) bool { return c.Spells })
-}
-
-// HasCurrencies says whether a form of the schema has currencies, which programs before version 5 of the cluster do not know.
-func (s *Schema) HasCurrencies() bool {
-	priced := func(p Property) bool { return p.Form.Currencies != "" }
-	return slices.ContainsFunc(s.Attrs, func(a Attribute) bool { return a.Form.Currencies != "" }) ||
-		slices.ContainsFunc(s.Events, func(e EventType) bool { return e.TimeForm.Currencies != "" || slices.ContainsFunc(e.Props, priced) })
-}
