@@ -17,9 +17,9 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
+	"github.com/musterdb/muster/cluster/client/internal/transport"
 	"github.com/musterdb/muster/cluster/internal/wait"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/ast"
@@ -30,11 +30,9 @@ import (
 
 // Client speaks to one server, or to one node of a cluster at a time. It is safe for concurrent use.
 type Client struct {
-	servers       []string
-	current       atomic.Uint32 // index in servers
+	transport     *transport.Client
+	failsOver     bool // it has several servers; with one, a request that has failed is not sent again
 	authorization string
-	probeEvery    time.Duration
-	http          *http.Client
 	fresh         freshness
 }
 
@@ -138,21 +136,22 @@ func (c *Client) Ask(ctx context.Context, s Statement, format string) (*Answer, 
 			return nil, fmt.Errorf("the parameters cannot be sent: %w", err)
 		}
 	}
-	r := newRequest(http.MethodPost, path, contentType, bytes.NewReader(body))
-	if len(c.servers) > 1 {
-		r.prepareFailover(s)
+	r := postRequest(path, contentType, body)
+	if c.failsOver {
+		prepareFailover(r, s)
 	}
-	resp, err := c.send(ctx, r)
+	attempt, err := c.send(ctx, r)
 	if err != nil {
 		return nil, err
 	}
+	resp := attempt.Response
 	a := &Answer{
-		Body: resp.Body, ContentType: resp.Header.Get("Content-Type"), Message: resp.Header.Get("Muster-Message"),
+		Body: attempt, ContentType: resp.Header.Get("Content-Type"), Message: resp.Header.Get("Muster-Message"),
 		header: &resp.Header, trailer: &resp.Trailer,
 	}
 	if media, _, _ := mime.ParseMediaType(a.ContentType); a.Message == "" && media != contentTypes[format] {
-		defer resp.Body.Close()
-		return nil, notMuster(resp)
+		defer a.Body.Close()
+		return nil, notMuster(resp, a.Body)
 	}
 	if strings.HasSuffix(a.Message, protocol.SecretInBody) {
 		if err := a.readMessage(); err != nil {
@@ -183,8 +182,8 @@ var contentTypes = map[string]string{
 }
 
 // notMuster is the error of an answer that Muster does not give.
-func notMuster(resp *http.Response) error {
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
+func notMuster(resp *http.Response, body io.Reader) *ServerError {
+	text, _ := io.ReadAll(io.LimitReader(body, 200))
 	if bytes.HasPrefix(text, []byte("This port of Muster")) {
 		return &ServerError{Status: resp.StatusCode, Message: string(bytes.TrimSpace(text))}
 	}
@@ -198,7 +197,7 @@ func notMuster(resp *http.Response) error {
 // Schema returns the schema of a base.
 func (c *Client) Schema(ctx context.Context, base string) (*schema.Schema, error) {
 	var sch schema.Schema
-	err := c.call(ctx, http.MethodGet, "/v1/bases/"+url.PathEscape(base)+"/schema", "", nil, &sch)
+	err := c.decode(ctx, getRequest("/v1/bases/"+url.PathEscape(base)+"/schema"), &sch)
 	return &sch, err
 }
 
@@ -210,21 +209,17 @@ func (c *Client) Fit(ctx context.Context, base, target string, fields []field.Fi
 	return &sch, err
 }
 
-// call sends a request and decodes the JSON answer.
-func (c *Client) call(ctx context.Context, method, path, contentType string, body []byte, into any) error {
-	return c.decode(ctx, newRequest(method, path, contentType, bytes.NewReader(body)), into)
-}
-
-func (c *Client) decode(ctx context.Context, r *request, into any) error {
-	resp, err := c.send(ctx, r)
+// decode sends a request and decodes the JSON answer, or hands the answer to into if that is a func(io.Reader) error.
+func (c *Client) decode(ctx context.Context, r *transport.Request, into any) error {
+	answer, err := c.send(ctx, r)
 	if err != nil {
 		return err
 	}
-	defer resp.Body.Close()
+	defer answer.Close()
 	if read, ok := into.(func(io.Reader) error); ok {
-		err = read(resp.Body)
+		err = read(answer)
 	} else {
-		err = json.NewDecoder(resp.Body).Decode(into)
+		err = json.NewDecoder(answer).Decode(into)
 	}
 	if err != nil {
 		return fmt.Errorf("the answer of %s cannot be read: %w; is it a Muster server of this version?", c.URL(), err)
@@ -232,22 +227,17 @@ func (c *Client) decode(ctx context.Context, r *request, into any) error {
 	return nil
 }
 
-// do sends a request; an answer that is not 2xx becomes an error.
-func (c *Client) do(ctx context.Context, method, path, contentType string, body io.Reader) (*http.Response, error) {
-	return c.send(ctx, newRequest(method, path, contentType, body))
-}
-
 // maxErrorBytes bounds how much of an error's answer is read.
 const maxErrorBytes = 1 << 20
 
-func serverError(resp *http.Response) error {
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, maxErrorBytes))
+func serverError(a *transport.Attempt) *ServerError {
+	resp := a.Response
+	text, _ := io.ReadAll(io.LimitReader(a, maxErrorBytes))
 	var answer struct {
 		Error *ServerError `json:"error"`
 	}
 	if err := json.Unmarshal(text, &answer); err != nil || answer.Error == nil {
-		resp.Body = io.NopCloser(bytes.NewReader(text))
-		return notMuster(resp)
+		return notMuster(resp, bytes.NewReader(text))
 	}
 	answer.Error.Status = resp.StatusCode
 	if resp.StatusCode == http.StatusUnauthorized && resp.Request.Header.Get("Authorization") == "" {
@@ -309,7 +299,7 @@ func (c *Client) AdvanceLoad(ctx context.Context, base string, by *Advance) erro
 	}
 	r := loadStep(base, route, by)
 	err := c.decodePatiently(ctx, r, &Load{})
-	if said, ok := errors.AsType[*ServerError](err); !ok || said.Status != http.StatusConflict || !r.resent {
+	if said, ok := errors.AsType[*ServerError](err); !ok || said.Status != http.StatusConflict || r.Uncertain == nil {
 		return err
 	}
 	// The conflict may be with the first sending, whose answer was lost. The server puts the base's id before a key.
@@ -328,7 +318,7 @@ func (a *Advance) ledTo(l *Load) bool {
 }
 
 // loadStep is a request of a load with a body of JSON.
-func loadStep(base, path string, in any) *request {
+func loadStep(base, path string, in any) *transport.Request {
 	body, _ := json.Marshal(in) // texts and integers
 	return repeatablePost("/v1/bases/"+url.PathEscape(base)+path, "application/json", body)
 }
@@ -429,15 +419,15 @@ func (c *Client) sendChange(ctx context.Context, base string, b Block, which str
 		horizon, _ := json.Marshal(b.Horizon) // numbers
 		path += "&horizon=" + url.QueryEscape(string(horizon))
 	}
-	r := newRequest(http.MethodPost, path, "application/vnd.muster.change", nil)
-	r.pieces = &pieces{all: body}
-	defer r.pieces.release()
-	r.repeatable = true
+	lent := &pieces{all: body}
+	defer lent.release()
+	r := repeatablePost(path, "application/vnd.muster.change", nil)
+	r.Pieces = lent
 	return c.decodePatiently(ctx, r, into)
 }
 
 // decodePatiently sends a request again while the server says when to.
-func (c *Client) decodePatiently(ctx context.Context, r *request, into any) error {
+func (c *Client) decodePatiently(ctx context.Context, r *transport.Request, into any) error {
 	for give := time.Now().Add(busyFor); ; {
 		err := c.decode(ctx, r, into)
 		var busy *ServerError
@@ -447,7 +437,6 @@ func (c *Client) decodePatiently(ctx context.Context, r *request, into any) erro
 		if err := wait.For(ctx, busy.RetryAfter); err != nil {
 			return err
 		}
-		r.resent = true
 	}
 }
 
@@ -540,15 +529,7 @@ func (c *Client) FillListWith(ctx context.Context, base, list string, how Fillin
 // fill sends rows in CSV that make something.
 func (c *Client) fill(ctx context.Context, base, what string, how Filling, rows io.Reader, out any) error {
 	path := "/v1/bases/" + url.PathEscape(base) + what + "?" + how.query()
-	resp, err := c.do(ctx, http.MethodPost, path, "text/csv", rows)
-	if err != nil {
-		return err
-	}
-	defer resp.Body.Close()
-	if err := json.NewDecoder(resp.Body).Decode(out); err != nil {
-		return fmt.Errorf("the answer of %s cannot be read: %w", c.URL(), err)
-	}
-	return nil
+	return c.decode(ctx, streamedPost(path, "text/csv", rows), out)
 }
 
 // Backup has the server write a data folder of this moment into a folder of its machine.
@@ -561,5 +542,5 @@ func (c *Client) post(ctx context.Context, path string, in, out any) error {
 	if err != nil {
 		return err
 	}
-	return c.call(ctx, http.MethodPost, path, "application/json", body, out)
+	return c.decode(ctx, postRequest(path, "application/json", body), out)
 }

@@ -2,14 +2,13 @@ package client
 
 import (
 	"context"
-	"net/http"
 
 	"github.com/musterdb/muster/cluster/protocol"
 )
 
 // ClusterStatus returns the nodes and groups as the server sees them.
 func (c *Client) ClusterStatus(ctx context.Context) (st protocol.Status, err error) {
-	err = c.call(ctx, http.MethodGet, "/v1/cluster", "", nil, &st)
+	err = c.decode(ctx, getRequest("/v1/cluster"), &st)
 	return st, err
 }
 

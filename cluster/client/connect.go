@@ -10,7 +10,12 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/musterdb/muster/cluster/client/internal/transport"
 )
+
+// failoverWithin is how long a request goes round several servers. An election takes far less.
+const failoverWithin = 20 * time.Second
 
 // Config says where the servers are and who asks.
 type Config struct {
@@ -31,7 +36,8 @@ func New(servers string) (*Client, error) { return Open(Config{URL: servers}) }
 
 // Open returns a client. It connects with the first request.
 func Open(cfg Config) (*Client, error) {
-	c := &Client{probeEvery: defaultProbeEvery}
+	c := &Client{}
+	config := transport.Config{Sending: c.identify, Answered: c.fresh.follow}
 	remote, exposed := false, ""
 	for server := range strings.SplitSeq(cfg.URL, ",") {
 		u, err := url.Parse(strings.TrimSpace(server))
@@ -43,7 +49,7 @@ func Open(cfg Config) (*Client, error) {
 			cfg.Password, _ = u.User.Password()
 		}
 		u.User = nil // messages show the URL
-		c.servers = append(c.servers, strings.TrimSuffix(u.String(), "/"))
+		config.URLs = append(config.URLs, strings.TrimSuffix(u.String(), "/"))
 		if host := u.Hostname(); host != "localhost" && !net.ParseIP(host).IsLoopback() {
 			if remote = true; u.Scheme == "http" {
 				exposed = u.Host
@@ -61,20 +67,26 @@ func Open(cfg Config) (*Client, error) {
 	if c.authorization != "" && exposed != "" && !cfg.Insecure {
 		return nil, fmt.Errorf("the login would go to %s without TLS, for everybody on the way to read; write https://, or add --insecure", exposed)
 	}
-	c.http = &http.Client{CheckRedirect: c.checkRedirect, Transport: &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: connectWithin}).DialContext,
-		TLSClientConfig: cfg.TLS, TLSHandshakeTimeout: connectWithin,
-		MaxIdleConnsPerHost: 8,                // as many as a load uses
-		IdleConnTimeout:     50 * time.Second, // less than the server's
-		DisableCompression:  !remote,
-	}}
+	connections := transport.Connections(cfg.TLS)
+	connections.Proxy, connections.DisableCompression = http.ProxyFromEnvironment, !remote
+	config.HTTP = &http.Client{CheckRedirect: c.checkRedirect, Transport: connections}
 	if cfg.Transport != nil {
-		c.http.Transport = cfg.Transport
+		config.HTTP.Transport = cfg.Transport
 	}
+	if c.failsOver = len(config.URLs) > 1; c.failsOver {
+		config.RetryFor = failoverWithin
+	}
+	c.transport = transport.New(config)
 	return c, nil
 }
 
-const connectWithin = 15 * time.Second
+// identify gives a request the login and the session.
+func (c *Client) identify(header http.Header) {
+	if c.authorization != "" {
+		header.Set("Authorization", c.authorization)
+	}
+	c.fresh.demand(header)
+}
 
 // checkRedirect keeps credentials from another port and from plain HTTP, to which net/http would pass them on.
 func (c *Client) checkRedirect(_ *http.Request, via []*http.Request) error {
@@ -85,4 +97,4 @@ func (c *Client) checkRedirect(_ *http.Request, via []*http.Request) error {
 }
 
 // URL returns that of the server to which requests go at present.
-func (c *Client) URL() string { return c.servers[c.current.Load()] }
+func (c *Client) URL() string { return c.transport.URL() }

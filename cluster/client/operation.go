@@ -3,7 +3,6 @@ package client
 import (
 	"context"
 	"io"
-	"net/http"
 	"net/url"
 	"strconv"
 
@@ -65,8 +64,8 @@ func (c *Client) TryLoad(ctx context.Context, base string, t Trial, frames io.Re
 	if t.KeepOptOuts != "" {
 		q.Set("keep_opt_outs", t.KeepOptOuts)
 	}
-	r := newRequest(http.MethodPost, "/v1/bases/"+url.PathEscape(base)+"/loads/try?"+q.Encode(), "application/vnd.muster.trial", frames)
-	r.repeatable = true
+	r := streamedPost("/v1/bases/"+url.PathEscape(base)+"/loads/try?"+q.Encode(), "application/vnd.muster.trial", frames)
+	r.Repeatable = true
 	var out Tried
 	return &out, c.decode(ctx, r, &out)
 }

@@ -18,15 +18,16 @@ type pieces struct {
 
 var errReleased = errors.New("the request has ended")
 
-func (p *pieces) size() (bytes int64) {
+// Size returns the length of the body.
+func (p *pieces) Size() (bytes int64) {
 	for _, piece := range p.all {
 		bytes += int64(len(piece))
 	}
 	return bytes
 }
 
-// open returns a reader from the first byte on.
-func (p *pieces) open() (io.ReadCloser, error) {
+// Open returns a reader from the first byte on.
+func (p *pieces) Open() (io.ReadCloser, error) {
 	return io.NopCloser(&piecesReader{p, slices.Clone(p.all)}), nil
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"net/http"
 	"net/url"
 	"strings"
 	"time"
@@ -27,7 +26,7 @@ type contactSegments struct {
 func (c *Client) SegmentsOf(ctx context.Context, base, id string, refresh time.Duration) ([]Membership, error) {
 	var out contactSegments
 	path := "/v1/bases/" + url.PathEscape(base) + "/contacts/" + pathSegment(id) + "/segments" + refreshQuery(refresh)
-	err := c.call(ctx, http.MethodGet, path, "", nil, &out)
+	err := c.decode(ctx, getRequest(path), &out)
 	return out.Segments, err
 }
 

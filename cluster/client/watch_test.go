@@ -47,11 +47,11 @@ func TestWatchResumes(t *testing.T) {
 	}
 	defer w.Close()
 	seen := ""
-	w.Interrupted = func(error) { seen, w.silence = seen+"|", defaultSilence }
+	w.Interrupted = func(error) { seen, w.request.Silence = seen+"|", watchSilence }
 	line, err := w.Next()
 	for ; err == nil; line, err = w.Next() {
 		if seen += line.Position; line.Position == "3" {
-			w.silence = time.Millisecond
+			w.request.Silence = time.Millisecond
 		}
 	}
 	var said *ServerError

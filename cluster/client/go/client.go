@@ -13,14 +13,9 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"sync/atomic"
 	"time"
-)
 
-const (
-	connectWithin      = 10 * time.Second
-	idleFor            = 50 * time.Second // less than the server's minute
-	maxIdleConnections = 8
+	"github.com/musterdb/muster/cluster/client/go/internal/transport"
 )
 
 // Options says where the servers are and who asks. Only URLs is needed.
@@ -45,11 +40,10 @@ type Options struct {
 // Client talks to a server or to the nodes of a cluster. It is safe for concurrent use.
 type Client struct {
 	options       Options
-	nodes         *nodes
+	transport     *transport.Client
 	authorization string
 	http          *http.Client
 	session       session
-	everConnected atomic.Bool
 }
 
 // NewClient returns a client, which connects with its first request.
@@ -70,8 +64,23 @@ func NewClient(options Options) (*Client, error) {
 	if c.http, err = httpClient(options.CA); err != nil {
 		return nil, err
 	}
-	c.nodes = newNodes(urls, c.http)
+	config := transport.Config{URLs: urls, HTTP: c.http, RetryFor: options.RetryFor, Sending: c.identify, Answered: c.session.follow}
+	if options.OnRetry != nil {
+		config.OnRetry = func(err error) { options.OnRetry(asError(err)) }
+	}
+	c.transport = transport.New(config)
 	return c, nil
+}
+
+// identify gives a request the login and the session.
+func (c *Client) identify(header http.Header) {
+	for name, value := range map[string]string{
+		"Authorization": c.authorization, "Muster-Consistency": c.session.consistency(), sessionHeader: c.session.get(),
+	} {
+		if value != "" {
+			header.Set(name, value)
+		}
+	}
 }
 
 // Close closes idle connections. It closes no writer and no watch.
@@ -120,10 +129,7 @@ func httpClient(ca []byte) (*http.Client, error) {
 	return &http.Client{
 		// No redirect is followed, so credentials reach only the given addresses.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: &http.Transport{
-			DialContext: (&net.Dialer{Timeout: connectWithin}).DialContext, TLSClientConfig: trust, TLSHandshakeTimeout: connectWithin,
-			MaxIdleConnsPerHost: maxIdleConnections, IdleConnTimeout: idleFor, DisableCompression: true,
-		},
+		Transport:     transport.Connections(trust),
 	}, nil
 }
 

@@ -7,6 +7,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+
+	"github.com/musterdb/muster/cluster/client/go/internal/transport"
 )
 
 // Copied is what a COPY did.
@@ -26,18 +28,18 @@ func (c *Client) Copy(ctx context.Context, statement string, file []byte) (*Copi
 	if err != nil {
 		return nil, err
 	}
-	whole, err := c.call(ctx, &request{
-		method: http.MethodPost, path: path + "/copy?" + url.Values{"statement": {statement}}.Encode(),
-		body: file, contentType: "application/octet-stream", silence: c.options.Timeout, isStatement: true, writes: true, copies: true,
-	})
+	whole, err := c.call(ctx, &transport.Request{
+		Method: http.MethodPost, Path: path + "/copy?" + url.Values{"statement": {statement}}.Encode(),
+		Body: file, ContentType: "application/octet-stream", Silence: c.options.Timeout, IsStatement: true,
+	}, copying)
 	if err != nil {
 		return nil, err
 	}
 	return whole.Result, nil
 }
 
-// copied returns the last line of the answer of a COPY.
-func (a *attempt) copied() (*answer, error) {
+// readCopied returns the last line of the answer of a COPY.
+func readCopied(a *transport.Attempt) (*answer, error) {
 	body, _ := io.ReadAll(a) // an answer that broke off lacks its last line
 	body = bytes.TrimSpace(body)
 	var last answer
@@ -47,7 +49,7 @@ func (a *attempt) copied() (*answer, error) {
 		last.Error.Status = http.StatusOK
 		return nil, last.Error
 	case err != nil || last.Result == nil:
-		return nil, &temporaryError{cause: &Error{Code: codeIncomplete, Message: "the answer lacks its end", Status: http.StatusOK}}
+		return nil, &transport.Failure{Err: &Error{Code: codeIncomplete, Message: "the answer lacks its end", Status: http.StatusOK}}
 	}
 	return &last, nil
 }

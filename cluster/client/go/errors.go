@@ -1,17 +1,19 @@
 package muster
 
 import (
+	"crypto/tls"
+	"errors"
 	"fmt"
-	"time"
+
+	"github.com/musterdb/muster/cluster/client/go/internal/transport"
 )
 
-// The codes and the reason that the client gives by itself.
+// The codes that the client gives by itself.
 const (
 	codeUnavailable = "UNAVAILABLE"
 	codeIncomplete  = "INCOMPLETE"
 	codeBadAnswer   = "BAD_ANSWER"
 	codeRejected    = "REJECTED"
-	outcomeUnknown  = "OUTCOME_UNKNOWN"
 )
 
 // Error is an error of the server, or of the way to it. Programs decide by Code and Reason, which never change.
@@ -87,13 +89,23 @@ func (e *WriteError) Error() string {
 // Unwrap returns Err.
 func (e *WriteError) Unwrap() error { return e.Err }
 
-// temporaryError is an attempt that has failed in a way that may pass. Callers see only its cause.
-type temporaryError struct {
-	cause      *Error
-	harmless   bool // the attempt is known to have changed nothing
-	silent     bool // its node answers nothing
-	slow       bool // it has timed out on a healthy node, and would do so again
-	retryAfter time.Duration
+// asError returns an error of the server or of the transport as callers see it, and nil for any other.
+func asError(err error) *Error {
+	if slow, ok := errors.AsType[*transport.SlowError](err); ok {
+		said := asError(slow.Err)
+		said.Message, said.Hint = slow.Error(), "raise Timeout, or see with EXPLAIN why it is slow"
+		return said
+	}
+	failed, ok := errors.AsType[*transport.ConnectionError](err)
+	if !ok {
+		said, _ := errors.AsType[*Error](err)
+		return said
+	}
+	said := &Error{Code: codeUnavailable, Message: failed.Error()}
+	if errors.As(err, new(*tls.CertificateVerificationError)) {
+		said.Hint = "give the text of the server's ca.crt as CA"
+	} else if !failed.Connected {
+		said.Hint = "is the server running there?"
+	}
+	return said
 }
-
-func (e *temporaryError) Error() string { return e.cause.Error() }

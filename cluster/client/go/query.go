@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/musterdb/muster/cluster/client/go/internal/transport"
 )
 
 // beforeFirstWord matches blanks, parentheses and comments, which do not nest.
@@ -73,20 +75,22 @@ func (c *Client) query(ctx context.Context, base, statement string, params []any
 	if err != nil {
 		return nil, fmt.Errorf("a parameter cannot be sent: %w", err)
 	}
-	r := &request{
-		method: http.MethodPost, path: "/v1/query?" + url.Values{"base": {base}, "format": {"json"}}.Encode(),
-		body: body, contentType: "application/json", silence: c.options.Timeout, isStatement: true, writes: !onlyReads(statement),
+	r := &transport.Request{
+		Method: http.MethodPost, Path: "/v1/query?" + url.Values{"base": {base}, "format": {"json"}}.Encode(),
+		Body: body, ContentType: "application/json", Silence: c.options.Timeout, IsStatement: true,
 	}
-	if takesKey.MatchString(statement) {
-		r.key = rand.Text()
+	does := writing
+	if onlyReads(statement) {
+		does, r.Repeatable = onlyReading, true
+		r.Spreads = !c.options.PreferFirst && !c.session.followsWrite()
+	} else if takesKey.MatchString(statement) {
+		r.Key, r.Repeatable = rand.Text(), true
 	}
-	r.spreads = !r.writes
-	r.repeatable = !r.writes || r.key != ""
-	whole, err := c.call(ctx, r)
+	whole, err := c.call(ctx, r, does)
 	// The first words only suggest that a statement takes a key. The server knows, and refuses one before it changes anything.
-	if said, ok := errors.AsType[*Error](err); ok && r.key != "" && strings.HasPrefix(said.Message, keyRefused) {
-		r.key, r.repeatable = "", false
-		whole, err = c.call(ctx, r)
+	if said, ok := errors.AsType[*Error](err); ok && r.Key != "" && strings.HasPrefix(said.Message, keyRefused) {
+		r.Key, r.Repeatable, r.Uncertain = "", false, nil
+		whole, err = c.call(ctx, r, does)
 	}
 	if err != nil {
 		return nil, err

@@ -6,6 +6,8 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/musterdb/muster/cluster/client/go/internal/transport"
 )
 
 // scriptStatement is a statement of a script, as the server has split it.
@@ -19,10 +21,10 @@ type scriptStatement struct {
 // Script runs statements that semicolons separate, up to the first that fails, and returns the result of each that has run.
 // Nothing is run if one does not parse or lacks a value. USE holds to the end of the script. An *[Error] has its position in the script.
 func (c *Client) Script(ctx context.Context, script string, params Named) ([]*Result, error) {
-	split, err := c.call(ctx, &request{
-		method: http.MethodPost, path: "/v1/split", body: []byte(script), contentType: "text/plain",
-		silence: c.options.Timeout, isStatement: true, repeatable: true,
-	})
+	split, err := c.call(ctx, &transport.Request{
+		Method: http.MethodPost, Path: "/v1/split", Body: []byte(script), ContentType: "text/plain",
+		Silence: c.options.Timeout, IsStatement: true, Repeatable: true,
+	}, onlyReading)
 	if err != nil {
 		return nil, err
 	}

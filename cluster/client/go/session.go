@@ -3,6 +3,7 @@ package muster
 import (
 	"encoding/base64"
 	"encoding/binary"
+	"net/http"
 	"strings"
 	"sync"
 	"time"
@@ -30,11 +31,11 @@ func (s *session) isAt(level string) bool {
 }
 
 // noteWrite is called when a write has ended, in whatever way. The answer of a COPY has no token for its rows.
-func (s *session) noteWrite(r *request) {
+func (s *session) noteWrite(does effect) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.lastWrite = time.Now()
-	s.incomplete = s.incomplete || r.copies
+	s.incomplete = s.incomplete || does == copying
 }
 
 // consistency returns the level to ask for. Without a token for each write, only linearizable reads are sure to see them on any node.
@@ -59,6 +60,8 @@ func (s *session) get() string {
 	defer s.mu.Unlock()
 	return s.token
 }
+
+func (s *session) follow(answer *http.Response) { s.join(answer.Header.Get(sessionHeader)) }
 
 func (s *session) join(token string) {
 	if token == "" {

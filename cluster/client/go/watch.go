@@ -1,19 +1,15 @@
 package muster
 
 import (
-	"bufio"
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"net/http"
 	"net/url"
 	"time"
-)
 
-// marksEvery is how often the server sends a progress mark.
-const marksEvery = 5 * time.Second
+	"github.com/musterdb/muster/cluster/client/go/internal/transport"
+)
 
 // WatchLine is a transition, or a progress mark, which has only Position, At and Stalled.
 type WatchLine struct {
@@ -41,8 +37,11 @@ func (c *Client) Watch(ctx context.Context, segments []string, position string, 
 		if position != "" {
 			query.Set("from", position)
 		}
-		if err := c.follow(ctx, query, func(line WatchLine) bool { return yield(line, nil) }); err != nil {
-			yield(WatchLine{}, cmp.Or(ctx.Err(), err))
+		err := c.follow(ctx, query, func(line WatchLine) bool { return yield(line, nil) })
+		if said := asError(err); said != nil {
+			yield(WatchLine{}, said)
+		} else if err != nil {
+			yield(WatchLine{}, err)
 		}
 	}
 }
@@ -53,45 +52,26 @@ func (c *Client) follow(ctx context.Context, query url.Values, handle func(Watch
 	if err != nil {
 		return err
 	}
-	for retries := c.newRetries(); ; {
-		r := &request{method: http.MethodGet, path: base + "/watch?" + query.Encode(), silence: c.options.Silence, marksEvery: marksEvery}
-		a := c.newAttempt(ctx, r)
-		err := a.readLines(func(line WatchLine) bool {
-			query.Set("from", line.Position)
-			if retries.endless = true; !line.At.IsZero() { // the mark that opens a connection does not show that it lasts
-				retries.pause = firstPause
-			}
-			return handle(line)
-		})
-		failure, temporary := errors.AsType[*temporaryError](a.explain(err))
-		if !temporary || ctx.Err() != nil {
+	r := &transport.Request{Method: http.MethodGet, Silence: c.options.Silence}
+	watch := c.transport.Watch(ctx, r, func(a *transport.Attempt) error {
+		if a.Response.StatusCode != http.StatusOK {
+			return refusal(a, readDocument(a).Error)
+		}
+		return nil
+	})
+	defer watch.Close()
+	for {
+		r.Path = base + "/watch?" + query.Encode()
+		var line WatchLine
+		err := watch.Next(func(text []byte) (_ bool, err error) {
+			line, err = parseLine(text)
+			return !line.At.IsZero(), err
+		}, nil)
+		if err != nil || !handle(line) {
 			return err
 		}
-		if c.nodes.leave(a.node, failure); !retries.wait(ctx, failure) {
-			return failure.cause
-		}
+		query.Set("from", line.Position)
 	}
-}
-
-// readLines hands on the whole lines of one connection.
-func (a *attempt) readLines(handle func(WatchLine) bool) error {
-	defer a.close()
-	if err := a.open(); err != nil {
-		return err
-	}
-	if a.response.StatusCode != http.StatusOK {
-		return a.refusal(a.document().Error)
-	}
-	for lines := bufio.NewReader(a); a.caller.Err() == nil; {
-		text, err := lines.ReadBytes('\n')
-		if err != nil {
-			return connectionError(a.node.url, err, true)
-		}
-		if line, err := parseLine(text); err != nil || !handle(line) {
-			return err
-		}
-	}
-	return a.caller.Err()
 }
 
 func parseLine(text []byte) (WatchLine, error) {
@@ -109,7 +89,7 @@ func parseLine(text []byte) (WatchLine, error) {
 	switch {
 	case sent.Error != nil:
 		if sent.Error.Status = http.StatusOK; sent.Error.Code == codeUnavailable {
-			return line, &temporaryError{cause: sent.Error}
+			return line, &transport.Failure{Err: sent.Error}
 		}
 		return line, sent.Error
 	case err != nil || line.Position == "":

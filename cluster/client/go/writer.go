@@ -17,6 +17,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/musterdb/muster/cluster/client/go/internal/transport"
 )
 
 const (
@@ -261,10 +263,10 @@ func (w *Writer) sendAll(ctx context.Context) {
 }
 
 func (w *Writer) send(ctx context.Context, b batch) (_ batchReport, rejected []Rejection, _ error) {
-	whole, err := w.client.call(ctx, &request{
-		method: http.MethodPost, path: w.path, body: []byte(strings.Join(b.rows, "\n") + "\n"), contentType: ndjson,
-		key: b.key, silence: w.client.options.Silence, writes: true, repeatable: true,
-	})
+	whole, err := w.client.call(ctx, &transport.Request{
+		Method: http.MethodPost, Path: w.path, Body: []byte(strings.Join(b.rows, "\n") + "\n"), ContentType: ndjson,
+		Key: b.key, Silence: w.client.options.Silence, Repeatable: true,
+	}, writing)
 	if err == nil {
 		rejected, err = rejectionsOf(whole, b.rows)
 		return whole.batchReport, rejected, err

@@ -171,7 +171,8 @@ func TestClusterFoldersImportOnlyDown(t *testing.T) {
 	}
 }
 
-// TestClientLinksNoServer follows the imports of the Go client: of cluster it may reach the protocol and wait only, and neither engine nor the binder.
+// TestClientLinksNoServer follows the imports of the Go client: of cluster it may reach only its own packages, the protocol and
+// wait, and neither engine nor the binder.
 func TestClientLinksNoServer(t *testing.T) {
 	all, reached := sources(t), []string{"cluster/client"}
 	for i := 0; i < len(reached); i++ {
@@ -181,7 +182,7 @@ func TestClientLinksNoServer(t *testing.T) {
 			}
 			for _, path := range f.imports() {
 				to, ours := strings.CutPrefix(path, module+"/")
-				if under(to, "engine") || to == "query/bind" || under(to, "cluster") && !under(to, "cluster/protocol") && to != "cluster/internal/wait" {
+				if under(to, "engine") || to == "query/bind" || under(to, "cluster") && !under(to, "cluster/protocol") && !under(to, "cluster/client") && to != "cluster/internal/wait" {
 					t.Errorf("%s imports %s, which every program with the client would link", f.path, to)
 				} else if ours && !slices.Contains(reached, to) {
 					reached = append(reached, to)

@@ -1,4 +1,4 @@
-package muster
+package transport
 
 import (
 	"context"
@@ -104,8 +104,8 @@ func (ns *nodes) nextOfRound() *node {
 }
 
 // leave avoids a node after a failure, unless it is only slow or has asked for a slower pace.
-func (ns *nodes) leave(n *node, failure *temporaryError) {
-	if failure.slow || failure.cause.Status == http.StatusTooManyRequests {
+func (ns *nodes) leave(n *node, failure *Failure) {
+	if failure.slow || failure.throttled {
 		return
 	}
 	ns.mu.Lock()
