@@ -10,12 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/cluster/transport/certs"
 )
-
-// releaseBeforeZones is the last release at version 2 of the cluster.
-const releaseBeforeZones = "7aedbc4"
 
 func onlyInNamespaces(t *testing.T) {
 	if os.Getenv("MUSTER_HANDBOOK") == "" {
@@ -147,8 +145,7 @@ func TestHandbook(t *testing.T) {
 	m.shell(`for n in $NODES; do ssh $n '! find /etc/muster -name "*ca.key" -o -name admin.token | grep .'; done`)
 }
 
-// oldCluster sets three machines up with a release that has no zones and cannot initialise a node that waits. The operator has the
-// new program already.
+// oldCluster sets three machines up with the previous release. The operator has the new program already.
 const oldCluster = `
 export NODES="db1 db2 db3" MUSTER_URL=https://db1:7070,https://db2:7070,https://db3:7070
 export MUSTER_CA=$PWD/certs/ca.crt MUSTER_TOKEN_FILE=$PWD/admin.token
@@ -169,11 +166,11 @@ done`
 func TestHandbookUpgradesTheReleaseBefore(t *testing.T) {
 	onlyInNamespaces(t)
 	m := startMachines(t, currentBinary(t), "db1", "db2", "db3")
-	m.pack(releasedBinary(t, "MUSTER_BINARY_BEFORE_ZONES", releaseBeforeZones), "1")
+	m.pack(previousBinary(t), "1")
 	m.shell(oldCluster)
 	m.pack(currentBinary(t), "2")
 	w := m.startClients()
-	w.awaitVersion(2)
+	w.awaitVersion(catalog.FloorVersion)
 	time.Sleep(10 * time.Second) // of writes that the new release has to read
 	m.follow(rollingUpgrade(t))
 	w.awaitVersion(replica.NewestVersion())

@@ -12,9 +12,6 @@ import (
 	"time"
 )
 
-// singleRelease is the commit of the last release that knows no cluster.
-const singleRelease = "b20e896"
-
 var (
 	full     = os.Getenv("MUSTER_CHAOS") != ""
 	buildDir string
@@ -105,6 +102,10 @@ func newestRelease(t *testing.T) string {
 	out, err := exec.Command("make", "--silent", "--no-print-directory", "-C", thisTree(), "newest-release").Output()
 	must(t, err)
 	return strings.TrimSpace(string(out))
+}
+
+func previousBinary(t *testing.T) string {
+	return releasedBinary(t, "MUSTER_BINARY_PREVIOUS", newestRelease(t))
 }
 
 func releasedBinary(t *testing.T, variable, commit string) string {

@@ -2,6 +2,8 @@ package chaos
 
 import (
 	"fmt"
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -106,7 +108,7 @@ func TestFault26UpgradeFromThePreviousRelease(t *testing.T) {
 	campaign := newNewsletter(t)
 	c := newCluster(t, "--trigger-hosts", campaign.receiver.Address)
 	current := currentBinary(t)
-	c.binary = releasedBinary(t, "MUSTER_BINARY_PREVIOUS", newestRelease(t))
+	c.binary = previousBinary(t)
 	start(c.add())
 	c.form(3)
 	w := c.newWorkload().startClients()
@@ -142,9 +144,57 @@ func TestFault26UpgradeFromThePreviousRelease(t *testing.T) {
 	}
 }
 
+// upgradeAtOnce ends all nodes, and launches them with this tree's binary. Below the floor there is no rolling upgrade.
+func (c *cluster) upgradeAtOnce(end func(*process)) {
+	for _, p := range c.nodes {
+		end(p)
+	}
+	for _, p := range c.nodes {
+		p.binary = currentBinary(c.t)
+		p.launch()
+	}
+}
+
+func TestFault26UpgradeFromBelowTheFloor(t *testing.T) {
+	long(t)
+	c := newCluster(t)
+	c.binary = releasedBinary(t, "MUSTER_BINARY_FORMAT_17", "6ccfdef3")
+	current := currentBinary(t)
+	start(c.add())
+	c.form(3)
+	w := c.newWorkload().startClients()
+	w.nodes[0].ask("CREATE LIVE SEGMENT were_hit AS DID hit")
+
+	early := w.nodes[2]
+	early.stop()
+	early.binary = current
+	early.launch()
+	eventually(t, "the upgraded node to say why it does not serve", func() error {
+		_, err := early.query(t.Context(), "COUNT TRUE")
+		if !hasStatus(err, http.StatusServiceUnavailable) || !strings.Contains(err.Error(), "(another release)") {
+			return fmt.Errorf("it answers %w", err)
+		}
+		return nil
+	})
+	w.awaitWrites(w.nodes[0])
+	early.stop()
+	early.binary = c.binary // its folder is unchanged
+	start(early)
+	w.settle()
+
+	w.upgradeAtOnce((*process).stop)
+	awaitReady(w.nodes...)
+	w.awaitVersion(replica.NewestVersion())
+	w.check()
+	w.checkReplicas("COUNT IN SEGMENT were_hit")
+	if w.logged("differ") > 0 {
+		t.Error("the replicas have different hashes of states or transitions")
+	}
+}
+
 func TestFault26FolderOfASingleServer(t *testing.T) {
 	long(t)
-	previous, current := releasedBinary(t, "MUSTER_BINARY_SINGLE", singleRelease), currentBinary(t) // the compiler would slow the other tests
+	previous, current := previousBinary(t), currentBinary(t) // the compiler would slow the other tests
 	sideBySide(t)
 	c := newCluster(t)
 	p := c.add()
@@ -159,7 +209,6 @@ func TestFault26FolderOfASingleServer(t *testing.T) {
 	for _, end := range []func(){p.kill, p.stop} { // the other release reads the log, then the images
 		w.interrupt(p, end)
 		startWith(current, "--finalize", "manual")
-		p.wantRefusal("finalize", "query", "-c", "CREATE TOKEN early")
 		w.interrupt(p, end)
 		startWith(previous)
 	}

@@ -21,7 +21,7 @@ func TestWaitingMailsOutlastAnUpgrade(t *testing.T) {
 	}
 }
 
-// upgradeWithMails plans two campaigns before the upgrade of each node. One trigger sends them at once, and one only at the end.
+// upgradeWithMails plans two campaigns before the upgrade. One trigger sends them at once, and one only at the end.
 func upgradeWithMails(t *testing.T, released string, nodes int) {
 	const contacts = 20
 	box := &mailbox{keys: map[string]bool{}}
@@ -46,12 +46,8 @@ func upgradeWithMails(t *testing.T, released string, nodes int) {
 	first.ask("CREATE EVENT sent (campaign TEXT, trigger TEXT)")
 	first.ask("CREATE TRIGGER prompt ON EVENT planned POST '" + receiver.URL + "' WITH (record = sent)")
 	first.ask("CREATE TRIGGER late ON EVENT planned POST '" + receiver.URL + "' WITH (record = sent, after = 1d)")
-	campaign := []string{
-		"CREATE CHANNEL mail ADDRESS id CONSENT (TRUE) POST '" + receiver.URL + "'", "CREATE CAMPAIGN c FOR id = 'user' WITH (channel = mail)", "SEND CAMPAIGN c",
-	}
 	var want []string
-	var waiting string
-	for round, p := range c.nodes {
+	for round := range 2 {
 		for i := range contacts {
 			visitor, id := fmt.Sprintf("v%d-%d", round, i), fmt.Sprint("w", round)
 			first.ask(fmt.Sprintf("TRACK planned FOR '%s' ID '%s' (campaign = '%[1]s with id', n = 1)", visitor, id))
@@ -61,17 +57,10 @@ func upgradeWithMails(t *testing.T, released string, nodes int) {
 		awaitShown(fmt.Sprintf("prompt,,active,%d,", len(want)))
 		awaitShown(fmt.Sprintf(",after %d,", len(want)))
 		first.ask(fmt.Sprintf("MERGE CONTACT 'v%d-0' INTO 'user'", round))
-		waiting = first.ask("SHOW HELD OF TRIGGER late")
-		p.kill() // so that the new program replays the old one's log
-		p.binary = currentBinary(t)
-		start(p)
-		if nodes > 1 {
-			c.settle()
-		}
-		if round < nodes-1 {
-			refusesUntilUpgraded(t, p, campaign)
-		}
 	}
+	waiting := first.ask("SHOW HELD OF TRIGGER late")
+	c.upgradeAtOnce((*process).kill) // so that the new program replays the old one's log
+	awaitReady(c.nodes...)
 	awaitShown(fmt.Sprintf(",after %d,0,,%[1]d", len(want))) // fired is known once the version has risen
 	first.ask("ALTER EVENT planned n TYPE TEXT")
 	first.ask("MERGE CONTACT 'v0-1' INTO 'another'")
@@ -93,21 +82,13 @@ func upgradeWithMails(t *testing.T, released string, nodes int) {
 	if recorded := first.ask("SELECT count(campaign) FROM sent"); recorded != fmt.Sprint(2*len(want)) {
 		t.Errorf("%s mails are recorded with their campaigns; want %d", recorded, 2*len(want))
 	}
-	for _, statement := range campaign {
-		first.ask(statement)
-	}
+	first.ask("CREATE CHANNEL mail ADDRESS id CONSENT (TRUE) POST '" + receiver.URL + "'")
+	first.ask("CREATE CAMPAIGN c FOR id = 'user' WITH (channel = mail)")
+	first.ask("SEND CAMPAIGN c")
 	eventually(t, "the campaign goes out", func() error {
 		if n := len(box.of("campaign c")); n != 1 {
 			return fmt.Errorf("%d mails have come", n)
 		}
 		return nil
 	})
-}
-
-func refusesUntilUpgraded(t *testing.T, p *process, statements []string) {
-	for _, statement := range statements {
-		if _, err := p.query(t.Context(), statement); err == nil || !strings.Contains(err.Error(), "needs version 10") {
-			t.Errorf("beside an older node, %s answers %v", statement, err)
-		}
-	}
 }

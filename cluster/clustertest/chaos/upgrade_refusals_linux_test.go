@@ -3,8 +3,6 @@ package chaos
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -20,37 +18,28 @@ type largeList struct {
 	isKilled           bool // in the middle of the upgrade
 }
 
-// This tree writes format 15 until it is finalized, so the gate need not build the release.
 func TestRefusalsAreUpgradedWithinMemory(t *testing.T) {
-	largeList{contacts: 300_000, refusals: 150_000, nodes: 1, mebibytes: 256, hasBackup: true, isKilled: true}.upgrade(t, "")
+	largeList{contacts: 300_000, refusals: 150_000, nodes: 1, mebibytes: 256, hasBackup: true, isKilled: true}.upgrade(t)
 }
 
-func TestRefusalsOfAReleaseAreUpgradedWithinMemory(t *testing.T) {
+func TestRefusalsAreUpgradedWithinOtherLimits(t *testing.T) {
 	long(t)
-	released := releasedBinary(t, "MUSTER_BINARY_FORMAT_15", "67ff0926")
 	for _, list := range []largeList{
 		{contacts: 300_000, refusals: 150_000, nodes: 1, mebibytes: 500},
 		{contacts: 300_000, refusals: 150_000, nodes: 1, mebibytes: 256},
 		{contacts: 300_000, refusals: 150_000, nodes: 3, mebibytes: 300},
 		{contacts: 2_400_000, refusals: 600_000, nodes: 1, mebibytes: 768},
 	} {
-		t.Run(fmt.Sprint(list.mebibytes, "MiB"), func(t *testing.T) { list.upgrade(t, released) })
+		t.Run(fmt.Sprint(list.mebibytes, "MiB"), list.upgrade)
 	}
 }
 
-func (l largeList) create(t *testing.T, released string) *cluster {
+func (l largeList) create(t *testing.T) *cluster {
 	c := newCluster(t)
-	c.binary = released
+	c.binary = releasedBinary(t, "MUSTER_BINARY_FORMAT_15", "67ff0926")
 	c.direct = true
 	first := c.add()
-	usualFlags := first.flags
-	if released == "" {
-		must(t, os.MkdirAll(first.data, 0o700))
-		must(t, os.WriteFile(filepath.Join(first.data, "muster.json"), []byte(`{"product": "muster", "format": 15}`), 0o600))
-		first.flags = append([]string{"--finalize", "manual"}, usualFlags...)
-	}
 	start(first)
-	first.flags = usualFlags
 	if l.nodes > 1 {
 		c.form(l.nodes)
 	}
@@ -74,31 +63,27 @@ func (l largeList) create(t *testing.T, released string) *cluster {
 	return c
 }
 
-func (l largeList) upgrade(t *testing.T, released string) {
+func (l largeList) upgrade(t *testing.T) {
 	t.Setenv("GOGC", "") // the servers tune their collectors themselves
-	c := l.create(t, released)
+	c := l.create(t)
 	var peaks []func() int
-	startCapped := func(p *process) {
-		p.launch()
-		peaks = append(peaks, watchMemory(p))
-		awaitReady(p)
-	}
 	for _, p := range c.nodes {
-		if l.nodes > 1 {
-			c.settle()
-		}
-		p.stop()
-		p.binary = currentBinary(t)
 		p.flags = append(p.flags, "--memory", fmt.Sprint(l.mebibytes))
-		startCapped(p)
 	}
+	startCapped := func(end func(*process)) {
+		c.upgradeAtOnce(end)
+		for _, p := range c.nodes {
+			peaks = append(peaks, watchMemory(p))
+		}
+		awaitReady(c.nodes...)
+	}
+	startCapped((*process).stop)
 	first := c.nodes[0]
 	if l.isKilled {
 		_, err := first.AwaitLine(regexp.MustCompile("upgrading the refusals"))
 		must(t, err)
 		time.Sleep(300 * time.Millisecond)
-		first.kill()
-		startCapped(first)
+		startCapped((*process).kill)
 	}
 
 	hasLogged := func(text string) (found bool) {
