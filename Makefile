@@ -274,7 +274,7 @@ bin/peers/installed: bench/performance/requirements.txt
 	@touch $@
 
 ##@ Release
-.PHONY: packages test-deb vuln
+.PHONY: packages test-deb vuln record-data
 
 packages: console ## archives for TARGETS, a .deb for those of Linux, and SHA256SUMS, in DIST; each target compiles for some minutes
 	VERSION=$(VERSION) NFPM='$(GO) run github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)' cmd/muster/packaging/build.sh '$(DIST)' $(TARGETS)
@@ -286,6 +286,10 @@ test-deb:         ## installs, starts, upgrades and removes the .deb in a fresh 
 
 vuln:             ## fails if the program calls code with a published vulnerability, or if the database VULNDB cannot be reached
 	@VULNDB='$(VULNDB)' GOVULNCHECK='$(GO) run golang.org/x/vuln/cmd/govulncheck@$(VULN_VERSION)' cmd/muster/packaging/vuln.sh
+
+record-data:      ## records a data folder and a backup of the release whose program is OLD, for the tests of upgrades; MEMBERS=3 records a cluster
+	$(GO) test -vet=off -count=1 -run 'TestRecord$$' ./cluster/clustertest/recorded \
+		-program '$(abspath $(or $(OLD),$(error name the program of the release with OLD=FILE)))' -members $(or $(MEMBERS),0)
 
 # `make long TEST=soak` runs the rule long.soak, and so on. To add a choice, add a rule with its comment.
 ##@ Chosen by a parameter

@@ -1,0 +1,3 @@
+package recorded
+
+import _ "github.com/musterdb/muster/storage/testnet"
