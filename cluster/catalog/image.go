@@ -19,11 +19,15 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// An image is the state as a line of JSON, made at once because it is small (a few hundred bytes for a base, eight
-// for 8,192 loaded rows), and behind it the rows of look-ups and lists: the magic, the number of tables (u32, little
-// endian), then for each, by base and id, its base (u32), its id (u32) and the image of its rows. An image of before
-// there were tables is the JSON alone. From version 2 of the magic on, the principals and the share of each base are not in
-// the first line, but follow the magic (image_base.go).
+// An image has, in this order:
+//
+//   - a line of JSON with the state that belongs to no base, made at once because it is small;
+//   - the magic, the principals and the share of each base (image_base.go);
+//   - the number of look-ups and lists (u32, little endian), then for each, by base and id, its base (u32), its id (u32) and the
+//     image of its rows.
+//
+// Two older forms are still read. With version 1 of the magic, the first line has the whole state. Before there were tables, that
+// line was all.
 //
 // A field of the JSON that this program does not know, or a newer version of the rows, is one of a newer program.
 const (
@@ -32,15 +36,11 @@ const (
 )
 
 type image struct {
-	state bytes.Buffer
-	rows  []imageRows
-
-	// From VersionOfParts on:
-	bases      map[schema.BaseID]*baseState
+	state      bytes.Buffer
 	principals bytes.Buffer
+	bases      map[schema.BaseID]*baseState
+	rows       []imageRows
 	applied    uint64
-
-	sharesTables bool // from VersionOfSharedTables on
 }
 
 type imageRows struct {
@@ -56,14 +56,11 @@ func (*image) Release() {}
 func (c *Catalog) Snapshot() (replica.Image, error) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	img := &image{applied: c.applied, sharesTables: c.st.Cluster >= VersionOfSharedTables}
-	first := c.st
-	if c.st.Cluster >= VersionOfParts {
-		img.bases, first = c.st.split()
-		c.noteChanged(img.bases)
-		if err := json.NewEncoder(&img.principals).Encode(&principalsRecord{c.st.Principals}); err != nil {
-			return nil, fmt.Errorf("encode the tokens and users: %w", err)
-		}
+	bases, first := c.st.split()
+	c.noteChanged(bases)
+	img := &image{applied: c.applied, bases: bases}
+	if err := json.NewEncoder(&img.principals).Encode(&principalsRecord{c.st.Principals}); err != nil {
+		return nil, fmt.Errorf("encode the tokens and users: %w", err)
 	}
 	if err := json.NewEncoder(&img.state).Encode(&first); err != nil {
 		return nil, fmt.Errorf("encode the catalog: %w", err)
@@ -84,36 +81,30 @@ func (img *image) WriteTo(w io.Writer) (int64, error) {
 }
 
 func (img *image) write(w io.Writer) error {
-	version := byte(1)
-	if img.bases != nil {
-		version = rowsVersion
-	}
 	img.state.WriteString(rowsName)
-	img.state.WriteByte('0' + version)
+	img.state.WriteByte('0' + rowsVersion)
 	if _, err := img.state.WriteTo(w); err != nil {
 		return err
 	}
-	if img.bases != nil {
-		if err := img.writeRecords(w); err != nil {
-			return err
-		}
+	if err := img.writeRecords(w); err != nil {
+		return err
 	}
 	if err := binary.Write(w, binary.LittleEndian, uint32(len(img.rows))); err != nil {
 		return err
 	}
 	for _, t := range img.rows {
-		if err := t.write(w, img.sharesTables); err != nil {
+		if err := t.write(w); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (t imageRows) write(w io.Writer, mayShare bool) error {
+func (t imageRows) write(w io.Writer) error {
 	writeIDs := func(w io.Writer) error {
 		return binary.Write(w, binary.LittleEndian, []uint32{uint32(t.base), uint32(t.id)})
 	}
-	if mayShare && t.RowBytes() >= tables.LargeBytes {
+	if t.RowBytes() >= tables.LargeBytes {
 		if err := writeIDs(w); err != nil {
 			return err
 		}

@@ -197,7 +197,7 @@ func TestTablesInImages(t *testing.T) {
 			t.Fatalf("%d of %d bytes are an image", n, len(img))
 		}
 	}
-	if err := New().Restore(strings.NewReader(string(img[:line+1]) + "MUSTROW2" + string(img[line+9:]))); err == nil {
+	if err := New().Restore(strings.NewReader(string(img[:line+1]) + "MUSTROW1" + string(img[line+9:]))); err == nil {
 		t.Error("other rows than ours are read")
 	}
 }

@@ -89,7 +89,7 @@ func TestNewerImage(t *testing.T) {
 		"field":       strings.Replace(img, `{"next_base"`, `{"regions":[],"next_base"`, 1),
 		"inner field": strings.Replace(img, `"Spread":`, `"Region":"eu","Spread":`, 1),
 		"cluster":     strings.Replace(img, `{"next_base"`, `{"cluster":99,"next_base"`, 1),
-		"rows":        strings.Replace(img, "MUSTROW1", "MUSTROW3", 1),
+		"rows":        strings.Replace(img, "MUSTROW2", "MUSTROW3", 1),
 	} {
 		if newer == img {
 			t.Fatalf("%s: the image has no such place", name)
