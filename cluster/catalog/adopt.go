@@ -28,7 +28,7 @@ func (c *Catalog) adoptBase(in *Command) (Result, error) {
 	}
 	now := c.baseByID(in.Base)
 	next := c.withResolvedKeys(adopted(now, in.Schema))
-	if now != nil && c.st.Cluster >= VersionOfProtections {
+	if now != nil && c.st.Cluster >= versionOfProtections {
 		next.Options.Lineage = now.Options.Lineage // shards do not know it
 	}
 	if now != nil {

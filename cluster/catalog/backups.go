@@ -24,9 +24,6 @@ type Backups struct {
 	Run  branch.Run     `json:"run,omitzero"`
 }
 
-// VersionOfBranches is the first version of the cluster under which the ledger belongs to a history.
-const VersionOfBranches = 13
-
 // History returns all runs.
 func (b Backups) History() branch.History {
 	if b.Run.ID == "" {
@@ -87,9 +84,6 @@ func (b *Backups) add(more Backups) {
 
 // OpChangeStore notes what has become of a store of backups, or forgets it.
 const OpChangeStore Op = "change_store"
-
-// VersionOfStoreStates is the first version of the cluster under which the catalog has a StoreState for each store.
-const VersionOfStoreStates = 3
 
 // StoreState is what is known of the content of a store.
 type StoreState struct {

@@ -82,9 +82,6 @@ type Campaign struct {
 	CancelledWhenDone bool `json:"cancelled_when_done,omitempty"`
 }
 
-// VersionOfLateCancels is the first version of the cluster whose programs know Campaign.CancelledWhenDone.
-const VersionOfLateCancels = 14
-
 // CampaignCounts are those of the moment at which a campaign was last planned, or lost its triggers.
 type CampaignCounts struct {
 	Recipients   int64 `json:"recipients,omitempty"`
@@ -132,9 +129,6 @@ type CampaignChange struct {
 	Control Op     `json:"control,omitempty"`
 	Reason  string `json:"reason,omitempty"` // of a pause
 }
-
-// versionOfRevisedCampaigns is the first version of the cluster whose programs know CampaignChange.Revised.
-const versionOfRevisedCampaigns = 14
 
 // ErrCampaignChanged refuses a change that was made from an older state.
 var ErrCampaignChanged = diag.New(diag.Conflict, diag.Span{}, "the campaign was changed meanwhile").WithHint("SHOW CAMPAIGNS has its state")

@@ -28,9 +28,6 @@ func (c *Campaign) ClaimsOn(channel string) uint64 {
 	return c.Claims + uint64(i)
 }
 
-// VersionOfUnanswered is the first version of the cluster under which the unanswered mails of a campaign outlast its triggers.
-const VersionOfUnanswered = 13
-
 // UnansweredOn returns the id under which the ledgers keep the campaign's unanswered mails on a channel, or 0.
 func (c *Campaign) UnansweredOn(channel string) uint64 {
 	if claims := c.ClaimsOn(channel); claims != 0 {

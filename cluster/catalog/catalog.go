@@ -456,7 +456,7 @@ func (c *Catalog) createBase(in *Command) (Result, error) {
 		setEntry(&c.st.Tenants, s.Base, in.Tenant)
 	}
 	c.addBase(s)
-	if c.st.Cluster >= VersionOfTenants {
+	if c.st.Cluster >= versionOfTenants {
 		setEntry(&c.st.Created, s.Base, in.stamp)
 	}
 	return Result{Schema: s}, nil
@@ -464,10 +464,10 @@ func (c *Catalog) createBase(in *Command) (Result, error) {
 
 var errFull = diag.New(diag.Limit, diag.Span{}, "there are already %d bases, the most there can be", MaxBases)
 
-// isFull says whether there are MaxBases bases. From VersionOfTenants on, system bases do not count.
+// isFull says whether there are MaxBases bases. From versionOfTenants on, system bases do not count.
 func (c *Catalog) isFull() bool {
 	bases := len(c.st.Bases)
-	if bases >= MaxBases && c.st.Cluster >= VersionOfTenants {
+	if bases >= MaxBases && c.st.Cluster >= versionOfTenants {
 		for name := range c.st.Bases {
 			if IsHidden(name) {
 				bases--

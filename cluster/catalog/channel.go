@@ -16,27 +16,6 @@ import (
 // and cap are a Channel, which the same command stores. That command also writes them into each trigger that names the channel, so
 // senders and ledgers read one definition, and no trigger is ever behind its channel.
 
-// VersionOfChannels is the first version of the cluster with declared channels, refusals and flows.
-const VersionOfChannels = 10
-
-// VersionOfChoices is the first version of the cluster in which a row of refusals has several choices, and may be that of a person.
-const VersionOfChoices = 12
-
-// VersionOfConsentScopes is the first version of the cluster whose programs know schema.Segment.ConsentOfContact.
-const VersionOfConsentScopes = 13
-
-// VersionOfUncopiedOptOuts is the first version of the cluster whose sources know OptionCopyOptOuts.
-const VersionOfUncopiedOptOuts = 13
-
-// VersionOfChoiceHistory is the first version of the cluster in which choices have their times of recording, and can be taken back.
-const VersionOfChoiceHistory = 13
-
-// VersionOfBroughtOptIns is the first version of the cluster whose programs know the tables.Choice.Stay of an opt-in.
-const VersionOfBroughtOptIns = 14
-
-// versionOfSharedCaps is the first version of the cluster in which the cap of a channel may count an event type.
-const versionOfSharedCaps = 14
-
 // Channel is what a declared channel gives to its triggers. Of a definition it has only the receiver, if any, and in Guards the hours, the
 // zone, the cap and the rate. One that was handed out is never changed, only replaced.
 type Channel struct {
@@ -49,11 +28,6 @@ func (c *Catalog) Channel(base schema.BaseID, name string) *Channel {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return c.st.Channels[base][name]
-}
-
-// Refuses says whether a refusal stands against an address on a channel.
-func (c *Catalog) Refuses(base schema.BaseID, channel, address string) bool {
-	return len(c.Standing(base, channel, "", address).Refusals()) > 0
 }
 
 // Standing returns what a declared channel has recorded about a contact and its address.

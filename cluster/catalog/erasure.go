@@ -60,7 +60,7 @@ func (c *Catalog) ErasingBases() (bases []*schema.Schema) {
 	return bases
 }
 
-// CreatedAt returns when a base was created, in ms, or 0 if that was before VersionOfTenants. It tells the base from another that has got
+// CreatedAt returns when a base was created, in ms, or 0 if that was before versionOfTenants. It tells the base from another that has got
 // the same id after a restore.
 func (c *Catalog) CreatedAt(base schema.BaseID) int64 {
 	c.mu.RLock()
@@ -70,7 +70,7 @@ func (c *Catalog) CreatedAt(base schema.BaseID) int64 {
 
 // noteDropped is called before a base is removed.
 func (c *Catalog) noteDropped(sch *schema.Schema, isCopy bool) {
-	if c.st.Cluster < VersionOfTenants {
+	if c.st.Cluster < versionOfTenants {
 		return
 	}
 	dropped := DroppedBase{Base: sch.Base, First: sch.Options.First, Spread: sch.Options.Spread, IsCopy: isCopy}

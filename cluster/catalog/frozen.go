@@ -15,7 +15,7 @@ var ErrFrozen = diag.New(diag.Unavailable, diag.Span{}, "the base is frozen, so 
 	WithHint("try again later; an administrator thaws it with ALTER BASE … WITH (frozen = false)").Because(diag.Frozen)
 
 // PausedByFreeze is the Reason of the sources that a thaw resumes. They are paused ahead of the freeze, so that consumers can finish
-// their blocks. Triggers have this reason only before VersionOfHolds.
+// their blocks. Triggers have this reason only before versionOfHolds.
 const PausedByFreeze = "the base is frozen; ALTER BASE … WITH (frozen = false) thaws it"
 
 // opsWhileFrozen record what has happened before the freeze, or concern the base as a whole.
@@ -38,23 +38,6 @@ func (t *Trigger) IsStopped() bool { return t.Paused && t.Reason != PausedByFree
 // IsStopped says whether the source is paused, and would stay so after a thaw.
 func (s *Source) IsStopped() bool { return s.Paused && s.Reason != PausedByFreeze }
 
-// migrateFrozenTriggers ends the pauses that freezes have written before VersionOfHolds.
-func (c *Catalog) migrateFrozenTriggers() {
-	for base, all := range c.st.Triggers {
-		for i, t := range all {
-			if t.Reason != PausedByFreeze {
-				continue
-			}
-			next := *t
-			next.Paused = false
-			next.Reason = ""
-			next.Revision++
-			all[i] = &next
-			c.signalRevised(base)
-		}
-	}
-}
-
 // refuseFrozen returns ErrFrozen for a command that would change a frozen base.
 func (c *Catalog) refuseFrozen(in *Command) error {
 	base := in.Base
@@ -68,7 +51,7 @@ func (c *Catalog) refuseFrozen(in *Command) error {
 	switch {
 	case sch == nil || !sch.Options.Frozen:
 	case slices.Contains(opsWhileFrozen, in.Op):
-	case in.Stops() && c.ClusterVersion() >= VersionOfHolds:
+	case in.Stops() && c.ClusterVersion() >= versionOfHolds:
 	case in.Erasure != nil && len(in.Erasure.Begun) == 0:
 	case in.Suppression != nil && in.Suppression.Key != "": // a restore repeats them
 	case in.Op == OpSetSchema && in.Schema != nil && in.Schema.Options != sch.Options: // ALTER BASE
@@ -94,7 +77,7 @@ func (c *Catalog) followFrozen(sch *schema.Schema) {
 	}
 	for i, t := range c.st.Triggers[sch.Base] {
 		next := *t
-		if c.st.Cluster < VersionOfHolds {
+		if c.st.Cluster < versionOfHolds {
 			follow(&next.Paused, &next.Reason)
 			next.Resend = false
 		}

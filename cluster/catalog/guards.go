@@ -5,9 +5,6 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// VersionOfGuards is the first version of the cluster under which triggers have guards.
-const VersionOfGuards = 3
-
 // Guarding is what the catalog has of a trigger whose transitions pass through the ledgers of the shards (cluster/live/guard).
 // A trigger keeps it when it loses its guards, since the ledgers may still have some.
 type Guarding struct {

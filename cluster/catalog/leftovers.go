@@ -11,9 +11,6 @@ import (
 // What is dropped from a base stays in logs and images, as a dropped base does. The command that drops it also notes it here, so that
 // the catalog's leader purges it even after a crash.
 
-// versionOfLeftovers is the first version of the cluster under which the catalog lists the bases from which something was dropped.
-const versionOfLeftovers = 14
-
 // Leftovers returns those of all bases that have some.
 func (c *Catalog) Leftovers() map[schema.BaseID]drops.Leftovers {
 	c.mu.RLock()

@@ -3,7 +3,6 @@ package catalog
 import (
 	"fmt"
 	"maps"
-	"slices"
 
 	"github.com/zeebo/xxh3"
 
@@ -13,9 +12,6 @@ import (
 
 // Access that was taken away stays so after a restore. The ledger has the last state of each token, user and key that has changed. It
 // never adds a principal or a role, so a restore still undoes those of an intruder.
-
-// VersionOfRevocations is the first version of the cluster under which the stores of backups get changes of access.
-const VersionOfRevocations = 13
 
 // ServerTenant has the protections that belong to no base.
 const ServerTenant TenantID = "server"
@@ -42,7 +38,7 @@ func subjectOfPrincipal(p *auth.Principal) Subject {
 }
 
 func (c *Catalog) logsAccess() bool {
-	return c.st.Cluster >= VersionOfRevocations && c.logsProtections()
+	return c.st.Cluster >= versionOfRevocations && c.logsProtections()
 }
 
 // logAccess logs what has become of a principal.
@@ -58,24 +54,6 @@ func (c *Catalog) logAccess(stamp int64, old *auth.Principal) {
 		}
 	}
 	c.logForTenant(stamp, ServerTenant, p)
-}
-
-// logAllAccess covers what was revoked before VersionOfRevocations.
-func (c *Catalog) logAllAccess(stamp int64) {
-	if !c.logsAccess() {
-		return
-	}
-	for _, p := range c.st.Principals.All() {
-		c.logAccess(stamp, p)
-	}
-	// This comes after them, since a store may get only the first of some protections.
-	if !c.st.Principals.IsZero() {
-		c.logForTenant(stamp, ServerTenant, Protection{Subject: Subject{Kind: AllPrincipalsSubject}})
-	}
-	for _, base := range slices.Sorted(maps.Keys(c.st.Sources)) {
-		withKeys := slices.DeleteFunc(c.protections(base), func(p Protection) bool { return p.Keys == nil })
-		c.logProtections(stamp, c.baseByID(base), withKeys...)
-	}
 }
 
 // Revocations returns the changes that take from a restored catalog what the later protections of ServerTenant have revoked.
@@ -120,7 +98,7 @@ func (a *Access) in(bases map[TenantID]schema.BaseID) *auth.Principal {
 
 // keysOf returns nil for a source without a key.
 func (c *Catalog) keysOf(s *Source) *SourceKeys {
-	if s.Key == "" || c.st.Cluster < VersionOfRevocations {
+	if s.Key == "" || c.st.Cluster < versionOfRevocations {
 		return nil
 	}
 	keys := &SourceKeys{Key: s.Key}

@@ -110,7 +110,7 @@ func (c *Catalog) keepCampaignStopped(index uint64, stamp int64, sch *schema.Sch
 	hasTriggers := slices.ContainsFunc(c.st.Triggers[sch.Base], func(t *Trigger) bool { return t.sends(p.Name) })
 	switch {
 	case p.Ended != CampaignCancelled:
-	case next.State == CampaignDone && !hasTriggers && c.st.Cluster >= VersionOfLateCancels:
+	case next.State == CampaignDone && !hasTriggers && c.st.Cluster >= versionOfLateCancels:
 		next.CancelledWhenDone = true
 	default:
 		next.State = CampaignCancelled

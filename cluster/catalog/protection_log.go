@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"maps"
 	"reflect"
 	"slices"
 	"sort"
@@ -33,7 +32,7 @@ func (l ProtectionLog) After(sequence int64) []Protection {
 }
 
 func (c *Catalog) logsProtections() bool {
-	return c.st.Cluster >= VersionOfProtections && c.st.Backups.Salt != ""
+	return c.st.Cluster >= versionOfProtections && c.st.Backups.Salt != ""
 }
 
 // logProtections takes nil for a base that is gone.
@@ -121,25 +120,6 @@ func changesBetween(before, after []Protection) []Protection {
 		}
 	}
 	return changes
-}
-
-// logAllProtections begins the log of a database whose backups are older than VersionOfProtections.
-func (c *Catalog) logAllProtections(stamp int64) {
-	if !c.logsProtections() {
-		return
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.st.Bases)) {
-		sch := c.st.Bases[name]
-		c.logProtections(stamp, sch, changesBetween(nil, c.protections(sch.Base))...)
-		for _, t := range sch.Tables {
-			if !t.Refusals {
-				continue
-			}
-			for _, piece := range encodeRows(rowsByKey(c.rows[sch.Base][t.ID])) { // all replicas must log the same
-				c.logProtections(stamp, sch, Protection{Subject: Subject{Kind: RefusalsSubject, Name: t.Name}, Rows: [][]byte{piece}})
-			}
-		}
-	}
 }
 
 func (c *Catalog) logErasedTenant(stamp int64, sch *schema.Schema) {

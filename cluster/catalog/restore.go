@@ -110,7 +110,7 @@ func (c *Catalog) installRestore(index uint64, r Restoring) error {
 	for id, rows := range s.rows {
 		s.rows[id] = rows.WithVersion(index) // versions are indexes of this log
 	}
-	if c.st.Cluster >= VersionOfKeyTypes { // the upgrade may have become final during the restore
+	if c.st.Cluster >= versionOfKeyTypes { // the upgrade may have become final during the restore
 		s.Schema = staged.withMigratedKeys(s.Schema)
 	}
 	if c.st.Cluster >= VersionOfSafeDefaults {

@@ -14,7 +14,7 @@ func (c *Catalog) inherit(index uint64, old, sch *schema.Schema) error {
 		return err
 	}
 	sch.Version = max(sch.Version, old.Version+1) // clients know schemas by name and version
-	if c.st.Cluster >= VersionOfProtections {
+	if c.st.Cluster >= versionOfProtections {
 		sch.NextAttr = max(sch.NextAttr, old.NextAttr) // masks know attributes by their ids
 	}
 	for _, name := range old.PersonalNames {

@@ -17,7 +17,7 @@ func TestPublishingRefusesWhatTheRestoreHasMissed(t *testing.T) {
 		}
 		return res
 	}
-	do(Command{Op: OpRaiseCluster, Cluster: VersionOfRestores})
+	do(Command{Op: OpRaiseCluster, Cluster: FloorVersion})
 	old := do(Command{Op: OpCreateBase, Name: "shop", Options: &schema.BaseOptions{Spread: 1}}).Schema
 	options := schema.BaseOptions{Spread: 1, Lineage: schema.Lineage{Origin: old.Base, Ledger: old.Base}}
 	begun := do(Command{Op: OpBeginRestore, Options: &options, Restore: &RestoreChange{}}).Restoring

@@ -40,19 +40,11 @@ func (c *Catalog) EarlierVersions(base schema.BaseID) map[schema.SegmentID][]sch
 	return nil
 }
 
-// DroppedVersions says whether versions were ever dropped from a base on request, so that the log and images may still have them.
-func (c *Catalog) DroppedVersions(base schema.BaseID) bool {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
-	versions := c.st.Versions[base]
-	return versions != nil && versions.Dropped
-}
-
 // recordVersions keeps the segment that a change has replaced, and forgets the versions of one that it has dropped. id is the segment
 // that the command names.
 func (c *Catalog) recordVersions(now, next *schema.Schema, id schema.SegmentID) {
 	// The program that wrote an older log kept no versions.
-	if c.st.Cluster < VersionOfDescriptions {
+	if c.st.Cluster < versionOfDescriptions {
 		return
 	}
 	i := segmentAt(now, id)

@@ -230,7 +230,7 @@ func (c *Catalog) changeSource(index uint64, in *Command) error {
 		return nil
 	}
 	next := *all[i]
-	if in.Op == OpPauseSource && c.st.Cluster >= VersionOfHolds {
+	if in.Op == OpPauseSource && c.st.Cluster >= versionOfHolds {
 		// A user's pause outlasts a freeze, whichever comes first.
 		if next.IsStopped() && ch.Reason == PausedByFreeze {
 			return nil

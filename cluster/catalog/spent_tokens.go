@@ -12,9 +12,6 @@ import (
 // leave a server without administrators, since it repeats drops but not creations. So a token is spent once it no longer administers
 // the server: the catalog and the stores of backups keep its hash, and the file cannot supply it again.
 
-// versionOfSpentTokens is the first version of the cluster under which the catalog remembers spent tokens.
-const versionOfSpentTokens = 14
-
 // unknownToken stands for the hash of a token that was dropped before versionOfSpentTokens. Any secret may be that one.
 const unknownToken = "unknown"
 
@@ -23,23 +20,6 @@ func (c *Catalog) MayBeSpent(hash []byte) bool {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return c.st.SpentTokens[unknownToken] || c.st.SpentTokens[hex.EncodeToString(hash)]
-}
-
-// mayHaveDroppedFirstAdmin judges a catalog that has kept no hashes. The first administrator may have been dropped by a successor, or by
-// a restore.
-func (c *Catalog) mayHaveDroppedFirstAdmin() bool {
-	all := &c.st.Principals
-	if all.IsZero() || all.Named(serveradmin.FirstName) != nil {
-		return false
-	}
-	return slices.ContainsFunc(all.All(), serveradmin.HasRole) || c.st.Backups.Salt != ""
-}
-
-// migrateSpentTokens is called before the cluster reaches versionOfSpentTokens.
-func (c *Catalog) migrateSpentTokens() {
-	if c.st.Cluster < versionOfSpentTokens && c.mayHaveDroppedFirstAdmin() {
-		c.spend(unknownToken)
-	}
 }
 
 func (c *Catalog) spend(hash string) { setEntry(&c.st.SpentTokens, hash, true) }

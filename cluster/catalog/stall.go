@@ -10,9 +10,6 @@ import (
 // OpSetStalls replaces the stalls of the base Base.
 const OpSetStalls Op = "set_stalls"
 
-// VersionOfStalls is the first version of the cluster under which the catalog has stalls.
-const VersionOfStalls = 3
-
 // StallKind says which step of a live segment fails.
 type StallKind string
 

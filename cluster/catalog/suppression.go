@@ -35,7 +35,7 @@ type Suppressions struct {
 	// Inherited has, by the name of an attribute, the tags of the names that it had before. A value is suppressed under all of them, so
 	// that it stays so in a backup from before a rename.
 	Inherited map[string][]uint32 `json:"inherited,omitempty"`
-	// Tags is Inherited before VersionOfIdentity, with one tag for each attribute that was renamed while it had suppressed values.
+	// Tags is Inherited before versionOfIdentity, with one tag for each attribute that was renamed while it had suppressed values.
 	Tags map[string]uint32 `json:"tags,omitempty"`
 }
 
@@ -195,7 +195,7 @@ func (c *Catalog) keepSuppressions(now, next *schema.Schema) {
 		}
 		s := *cmp.Or(c.st.Suppressions[now.Base], &Suppressions{})
 		switch {
-		case c.st.Cluster >= VersionOfIdentity:
+		case c.st.Cluster >= versionOfIdentity:
 			// The new name keeps its own tags too: a dropped attribute may have left suppressions under it.
 			tags := slices.AppendSeq(slices.Clone(s.Inherited[after.Name]), s.tagsOf(before.Name))
 			slices.Sort(tags)

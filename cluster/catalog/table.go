@@ -26,15 +26,8 @@ type Tables struct {
 	rows map[schema.TableID]*tables.Table
 	sch  *schema.Schema
 	// catalog is nil for tables that somebody keeps apart.
-	catalog           *Catalog
-	exactBesideFloat  bool
-	beforeIdentity    bool
-	beforeChoices     bool
-	anyEventHasMails  bool
-	onlyPlainIntegers bool
-	roundsAddends     bool
-	lacksSortKeys     bool
-	hasOlderDefaults  bool
+	catalog *Catalog
+	olderRules
 }
 
 // Tables returns the rows of a base's look-ups and lists as they are now.
@@ -45,81 +38,7 @@ func (c *Catalog) Tables(sch *schema.Schema) Tables {
 }
 
 func (c *Catalog) tablesOf(sch *schema.Schema) Tables {
-	v := c.st.Cluster
-	return Tables{
-		rows:              c.rows[sch.Base],
-		sch:               sch,
-		catalog:           c,
-		exactBesideFloat:  v < VersionOfRounding,
-		beforeIdentity:    v < VersionOfIdentity,
-		beforeChoices:     v < VersionOfChoices,
-		anyEventHasMails:  v < VersionOfMailProperties,
-		onlyPlainIntegers: v < VersionOfSpellings,
-		roundsAddends:     v < VersionOfQuotients,
-		lacksSortKeys:     v < versionOfSortKeys,
-		hasOlderDefaults:  v < VersionOfSafeDefaults,
-	}
-}
-
-// OnlyAddressesRefuse says that the tables are of a moment before VersionOfChoices.
-func (t Tables) OnlyAddressesRefuse() bool { return t.beforeChoices }
-
-// OnlyTextElements says that the tables are of a moment before VersionOfIdentity, from which on HAS takes an INT.
-func (t Tables) OnlyTextElements() bool { return t.beforeIdentity }
-
-// OnlyTextKeys says that the tables are of a moment before VersionOfIdentity, from which on the key of a look-up can be an INT.
-func (t Tables) OnlyTextKeys() bool { return t.beforeIdentity }
-
-// ExactBesideFloat says that the tables are of a moment before VersionOfRounding (bind.OlderRules).
-func (t Tables) ExactBesideFloat() bool { return t.exactBesideFloat }
-
-// BeforeRounding returns the same tables as of a moment before VersionOfRounding.
-func (t Tables) BeforeRounding() Tables {
-	t.exactBesideFloat = true
-	return t
-}
-
-// OnlyPlainIntegers says that the tables are of a moment before VersionOfSpellings.
-func (t Tables) OnlyPlainIntegers() bool { return t.onlyPlainIntegers }
-
-// KeysOnlyInQueries says that the tables are of a moment before VersionOfSpellings, from which on a stored condition can read the key
-// column of a look-up.
-func (t Tables) KeysOnlyInQueries() bool { return t.onlyPlainIntegers }
-
-// BeforeSpellings returns the same tables as of a moment before VersionOfSpellings.
-func (t Tables) BeforeSpellings() Tables {
-	t.onlyPlainIntegers = true
-	return t
-}
-
-// RoundsAddends says that the tables are of a moment before VersionOfQuotients.
-func (t Tables) RoundsAddends() bool { return t.roundsAddends }
-
-// BeforeQuotients returns the same tables as of a moment before VersionOfQuotients.
-func (t Tables) BeforeQuotients() Tables {
-	t.roundsAddends = true
-	return t
-}
-
-// LacksSortKeys says that some node may not know plan.NamedSortKeyHigh yet.
-func (t Tables) LacksSortKeys() bool { return t.lacksSortKeys }
-
-// AnyEventHasMails says that the tables are of a moment before VersionOfMailProperties.
-func (t Tables) AnyEventHasMails() bool { return t.anyEventHasMails }
-
-// BeforeMailProperties returns the same tables as of a moment before VersionOfMailProperties.
-func (t Tables) BeforeMailProperties() Tables {
-	t.anyEventHasMails = true
-	return t
-}
-
-// HasOlderDefaults says that the tables are of a moment before VersionOfSafeDefaults (bind.HasOlderDefaults).
-func (t Tables) HasOlderDefaults() bool { return t.hasOlderDefaults }
-
-// BeforeSafeDefaults returns the same tables as of a moment before VersionOfSafeDefaults.
-func (t Tables) BeforeSafeDefaults() Tables {
-	t.hasOlderDefaults = true
-	return t
+	return Tables{rows: c.rows[sch.Base], sch: sch, catalog: c, olderRules: rulesOf(c.st.Cluster)}
 }
 
 // TablesOf returns tables that somebody keeps apart from the catalog.

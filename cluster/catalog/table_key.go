@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -41,7 +40,7 @@ func withKeyKinds(s *schema.Schema, kindOf func(*schema.Table) schema.Kind) *sch
 
 // withResolvedKeys restores the invariants after a change of a base's schema or rows.
 func (c *Catalog) withResolvedKeys(s *schema.Schema) *schema.Schema {
-	if c.st.Cluster < VersionOfKeyTypes {
+	if c.st.Cluster < versionOfKeyTypes {
 		return s
 	}
 	return withKeyKinds(s, func(t *schema.Table) schema.Kind {
@@ -54,44 +53,6 @@ func (c *Catalog) withResolvedKeys(s *schema.Schema) *schema.Schema {
 		}
 		return kind
 	})
-}
-
-// withMigratedKeys returns the schema of a base with the types that its look-ups show under this catalog's version of the cluster.
-func (c *Catalog) withMigratedKeys(s *schema.Schema) *schema.Schema {
-	if c.st.Cluster >= VersionOfKeyTypes {
-		return s
-	}
-	return withKeyKinds(s, func(t *schema.Table) schema.Kind { return bind.KeyType(t, s, c.tablesOf(s)).Kind })
-}
-
-// MigrateKeyTypes stores the types that the look-ups of a backup's catalog show. A running catalog does that when its version rises.
-func (c *Catalog) MigrateKeyTypes() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.migrateKeyTypes()
-}
-
-func (c *Catalog) migrateKeyTypes() {
-	for name, s := range c.st.Bases {
-		c.st.Bases[name] = c.withMigratedKeys(s)
-	}
-}
-
-// raiseCluster raises the version of the cluster. The keys migrate first, because their types depend on the old version.
-func (c *Catalog) raiseCluster(version uint64) {
-	if version >= VersionOfKeyTypes {
-		c.migrateKeyTypes()
-	}
-	if version >= VersionOfHolds {
-		c.migrateFrozenTriggers()
-	}
-	if version >= versionOfSpentTokens {
-		c.migrateSpentTokens()
-	}
-	if version >= VersionOfSafeDefaults {
-		c.migrateWriters()
-	}
-	c.st.Cluster = max(c.st.Cluster, version)
 }
 
 // inheritKeyKind gives a look-up the type of the one that it replaces, so that a nightly rebuild changes no answer's type.

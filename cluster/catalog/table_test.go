@@ -8,9 +8,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -212,23 +210,5 @@ func TestDropBaseDropsTables(t *testing.T) {
 	back := New()
 	if err := back.Restore(bytes.NewReader(written(t, c))); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// TestHasWithAnIntegerWaitsForTheUpgrade keeps definitions out of the catalog that older nodes could not bind.
-func TestHasWithAnIntegerWaitsForTheUpgrade(t *testing.T) {
-	sku := schema.Property{ID: schema.FirstPropID, Name: "sku", Type: schema.Type{Kind: schema.KindInt}}
-	sch := &schema.Schema{Events: []schema.EventType{{ID: 1, Name: "line", Props: []schema.Property{sku}}}}
-	cond, err := parse.Condition("values(line.sku) HAS 7")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, version := range []uint64{VersionOfIdentity - 1, VersionOfIdentity} {
-		c := NewKnowing(VersionOfIdentity)
-		c.st.Cluster = version
-		_, err := bind.Stored(cond, sch, bind.Options{Tables: c.Tables(sch)})
-		if (err == nil) != (version == VersionOfIdentity) {
-			t.Errorf("version %d: %v", version, err)
-		}
 	}
 }

@@ -30,7 +30,7 @@ func (c *Catalog) NewTenant(random io.Reader) (TenantID, schema.Lineage) {
 	}
 }
 
-// Tenant returns the id of a base. One from before VersionOfProtections has an id that is unique only in its database.
+// Tenant returns the id of a base. One from before versionOfProtections has an id that is unique only in its database.
 func (c *Catalog) Tenant(sch *schema.Schema) TenantID {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -97,7 +97,7 @@ func (t *Trigger) TenantInKeys(at int64) TenantID {
 	return ""
 }
 
-// PredatesMailLife says that a trigger was created before VersionOfMailLife, with which tenants came into the keys.
+// PredatesMailLife says that a trigger was created before version 12, with which tenants came into the keys.
 func (t *Trigger) PredatesMailLife() bool { return t.TenantInKeys(0) == "" }
 
 // campaignKeys is what the keys of a campaign's mails have beside its name: a tenant, or else the number of a base.
@@ -113,7 +113,7 @@ func (c *Catalog) keysOfCampaign(s *schema.Schema, old *Campaign, ch *CampaignCh
 		return campaignKeys{c.st.Tenants[s.Base], s.Options.Lineage.Ledger}
 	}
 	isFirstSend := old.State == CampaignDraft && len(ch.Triggers) > 0
-	if isFirstSend && old.KeyTenant == "" && c.st.Cluster >= VersionOfProtections && c.hasSentUnderKeysOf(old) {
+	if isFirstSend && old.KeyTenant == "" && c.st.Cluster >= versionOfProtections && c.hasSentUnderKeysOf(old) {
 		return campaignKeys{c.tenant(s), old.KeyBase}
 	}
 	return campaignKeys{old.KeyTenant, old.KeyBase}

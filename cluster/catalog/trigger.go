@@ -74,14 +74,14 @@ type Trigger struct {
 	Resend    bool         `json:"resend,omitempty"` // Parked is to be tried once more
 	Delivered uint64       `json:"delivered,omitempty"`
 	Skipped   uint64       `json:"skipped,omitempty"` // transitions that were erased before they were delivered
-	Dropped   uint64       `json:"dropped,omitempty"` // parked ones that a statement has given up, since VersionOfIdentity
+	Dropped   uint64       `json:"dropped,omitempty"` // parked ones that a statement has given up, since versionOfIdentity
 	Guarding  *Guarding    `json:"guarding,omitempty"`
 	// Skip holds until a RESUME sets another one, or a position. The transitions that it covers may not even be derived yet.
 	Skip guardrules.Skip `json:"skip,omitzero"`
-	// SkipEnds has one for each shard, or none if Skip was set before VersionOfAlterTrigger.
+	// SkipEnds has one for each shard, or none if Skip was set before version 8.
 	SkipEnds []guardrules.SkipEnd `json:"skip_ends,omitempty"`
 
-	// Replacements counts the changes of its definition, since VersionOfChannels.
+	// Replacements counts the changes of its definition, since versionOfChannels.
 	Replacements uint64 `json:"replacements,omitempty"`
 
 	// OwnGuards are Guards as they were written, if the trigger's channel is declared. SharesReceiver says that its receiver is the channel's.
@@ -272,10 +272,10 @@ func (c *Catalog) revisedTrigger(t *Trigger, op Op, ch *TriggerChange, s *schema
 	if err := c.followChannel(&next); err != nil {
 		return nil, err
 	}
-	if c.st.Cluster >= VersionOfIdentity {
+	if c.st.Cluster >= versionOfIdentity {
 		next.Dropped += uint64(len(t.Parked) - len(next.Parked))
 	}
-	if c.st.Cluster >= VersionOfChannels && op == OpPutTrigger {
+	if c.st.Cluster >= versionOfChannels && op == OpPutTrigger {
 		next.Replacements++
 	}
 	return &next, nil
@@ -289,7 +289,7 @@ func (c *Catalog) addTrigger(index uint64, s *schema.Schema, ch *TriggerChange) 
 		return ErrStale
 	}
 	t := &Trigger{ID: index, Base: s.Base, Name: ch.Name, TriggerDefinition: *ch.Definition, Position: ch.Position, Paused: ch.Paused}
-	if c.st.Cluster >= VersionOfProtections {
+	if c.st.Cluster >= versionOfProtections {
 		t.KeyScopes = []KeyScope{{Tenant: c.tenant(s)}}
 	}
 	if err := c.followChannel(t); err != nil {

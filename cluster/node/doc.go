@@ -30,6 +30,7 @@
 //   - A write is acknowledged only when a majority of each of its groups has it on disk. Retries between nodes never apply it twice.
 //   - A linearizable read sees every write that was acknowledged before it began, and its clock is not before their stamps.
 //   - Nothing is written that the previous release could not read, until the cluster's version is raised (version.go).
+//   - Nothing is served or proposed below catalog.FloorVersion (upgrade_floor.go).
 //
 // The package does not parse or bind statements (cluster/api), decide where replicas belong (cluster/catalog/placement), replicate a
 // log (cluster/replica) or store a shard (engine).

@@ -128,9 +128,6 @@ func keepOperationHere(ctx context.Context, g *dataGroup, req keptOperation) (_ 
 	return none{}, err
 }
 
-// CanSilence refuses triggers = false where the groups could not mark the transitions.
-func (n *Node) CanSilence() error { return n.needVersion(catalog.VersionOfCauses) }
-
 // noteOperation puts the operation of a context into a command that changes a base's schema or rows, and returns it.
 func (ls *liveSegments) noteOperation(ctx context.Context, sch *schema.Schema, cmd *catalogCommand) live.Operation {
 	op := ls.operationOf(ctx, sch)

@@ -15,9 +15,6 @@ import (
 // A deleted contact may leave a tombstone: a hash of its id with the time. Its shard then drops older messages that a source delivers
 // late, which would otherwise create the contact again.
 
-// KnowsOrder says whether all nodes know messages, tombstones and suppressions. Until then none may be written.
-func (n *Node) KnowsOrder() bool { return n.cat.ClusterVersion() >= catalog.VersionOfOrder }
-
 // TombstoneOf returns what a deletion of contacts leaves. An erasure always leaves a tombstone. Other deletions need one only in a
 // base that has had a source.
 func (n *Node) TombstoneOf(sch *schema.Schema, erasure bool) change.Tombstone {

@@ -20,35 +20,27 @@ type Behaviour struct {
 	ImageParts     bool          // images are stored and sent in parts
 }
 
-// behaviours are those of the versions that this program knows, from version 1 on. What was released is never changed: a
-// change is one more at the end.
-var behaviours = []Behaviour{
-	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour},
-	{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour}, // several nodes, users and tokens
-	// The catalog remembers how columns are written, and what loads brought. A batch with a key takes up to two producers in a group.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true},
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // sources, and triggers that produce to Kafka
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true}, // rows that only create contacts, and compact texts in images
-	// The order of messages, tombstones and suppressions.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
-	// Keys of transitions that outlast a restore, RESUME … SKIP, and triggers that check without reading on.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
-	// Triggers on events, named values, the dialect, and what describes definitions.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
-	// The order of the records of one key, and numbers beside a FLOAT in stored definitions.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true},
-	// The identities of persons and of events, and a file for each shard.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
-	// Bases that are frozen, or restored into a running cluster.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
-	// Look-ups store the types of their keys.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
-	// Event types declare batch labels and sources.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
-	// The catalog and the shards share the rows of large tables.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
-	// Loads, sources and definitions are safe by default.
-	{MaxProducers: 200_000, ProducerTTL: 30 * 24 * time.Hour, Shares: true, MixesProducers: true, ImageParts: true},
+// newestVersion is the newest version of the cluster that this program knows. Package catalog lists what each has brought.
+const newestVersion = 15
+
+// behaviours are those of all versions, from 1 on.
+var behaviours = func() (all []Behaviour) {
+	for version := 1; version <= newestVersion; version++ {
+		all = append(all, behaviourOf(version))
+	}
+	return all
+}()
+
+// behaviourOf must never change for a released version, because old logs are replayed by it.
+func behaviourOf(version int) Behaviour {
+	b := Behaviour{MaxProducers: 100_000, ProducerTTL: 30 * 24 * time.Hour}
+	if version >= 3 {
+		b.MaxProducers = 200_000 // a batch with a key takes up to two producers in a group
+		b.Shares = true
+	}
+	b.MixesProducers = version >= 6
+	b.ImageParts = version >= 10
+	return b
 }
 
 // NewestVersion returns the newest version of the cluster that this program knows.

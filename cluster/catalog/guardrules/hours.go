@@ -28,9 +28,6 @@ var weekdays = []string{"monday", "tuesday", "wednesday", "thursday", "friday", 
 // Given says whether the hours limit anything.
 func (h Hours) Given() bool { return h.From != h.To }
 
-// Plain says that the hours are one stretch on every day, which is all that programs before weekdays know.
-func (h Hours) Plain() bool { return h.Days == 0 && h.Or == nil }
-
 // String returns the hours as the option writes them, without quotes.
 func (h Hours) String() string {
 	text := fmt.Sprintf("%02d:%02d-%02d:%02d", h.From/60, h.From%60, h.To/60, h.To%60)

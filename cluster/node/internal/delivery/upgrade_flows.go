@@ -13,7 +13,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// markFinishedFlows keeps a merge from starting the flows again that its source has finished before catalog.VersionOfMailLife, when the
+// markFinishedFlows keeps a merge from starting the flows again that its source has finished before data format 16, when the
 // ledgers did not note that.
 func (m *eventMove) markFinishedFlows(ctx context.Context) error {
 	for _, t := range m.cat.Triggers(m.sch.Base) {
