@@ -60,22 +60,12 @@ func (b *binder) reachable(x *ast.Reachable) (plan.Expr, error) {
 		return nil, diag.New(diag.Invalid, x.At, "inside […] a condition is about one event, and the channel %s asks for others", phrase.Name(ch.Name)).
 			WithHint("put REACHABLE BY outside the brackets and join it with AND")
 	}
-	if !onlyAddressesRefuse(b.tables) {
-		column := schema.RecipientRefusedColumn
-		if ch.ConsentOfContact {
-			column = schema.ContactRefusedColumn
-		}
-		refused := recipientColumn(ch, address, column, schema.KindBool, b.sch, b.tables)
-		return &plan.And{Terms: []plan.Expr{consent, &plan.IsTrue{X: &plan.Not{X: refused}}}}, nil
+	column := schema.RecipientRefusedColumn
+	if ch.ConsentOfContact {
+		column = schema.ContactRefusedColumn
 	}
-	refused := RefusalOf(ch, address, schema.RefusedColumn, b.sch, b.tables)
-	// Bind the address again: passes rewrite plans in place, so a node must not be shared.
-	address, err = b.address(ch)
-	if err != nil {
-		return nil, err
-	}
-	hasAddress := &plan.Cmp{Op: plan.Ne, X: callOf(plan.FnTrim, address.Type(), address), Y: plan.TextConst("")}
-	return &plan.And{Terms: []plan.Expr{consent, &plan.IsTrue{X: hasAddress}, &plan.Not{X: &plan.IsTrue{X: refused}}}}, nil
+	refused := recipientColumn(ch, address, column, schema.KindBool, b.sch, b.tables)
+	return &plan.And{Terms: []plan.Expr{consent, &plan.IsTrue{X: &plan.Not{X: refused}}}}, nil
 }
 
 // address binds the address of the row's contact as a TEXT.
@@ -97,12 +87,6 @@ func (b *binder) address(ch *schema.Segment) (e plan.Expr, err error) {
 	return e, err
 }
 
-// onlyAddressesRefuse says whether some node may be from before data format 16, and so knows no plan.NamedRecipient.
-func onlyAddressesRefuse(tables Tables) bool {
-	format, ok := tables.(interface{ OnlyAddressesRefuse() bool })
-	return ok && format.OnlyAddressesRefuse()
-}
-
 // recipientColumn returns a computed column of a channel's refusals for the row's contact. It is null if the address is blank.
 func recipientColumn(ch *schema.Segment, address plan.Expr, column int, kind schema.Kind, sch *schema.Schema, tables Tables) plan.Expr {
 	text := plan.Of(schema.KindText)
@@ -117,7 +101,7 @@ func recipientColumn(ch *schema.Segment, address plan.Expr, column int, kind sch
 // UnsubscribedAt returns the time of the latest unsubscribe or complaint that stands against a contact on a channel, or null.
 func UnsubscribedAt(ch *schema.Segment, sch *schema.Schema, opt Options) (plan.Expr, error) {
 	// No node may stand in two places of a plan, so each column has an address of its own.
-	var addresses [3]plan.Expr
+	var addresses [2]plan.Expr
 	for i := range addresses {
 		q, err := Fields([]ast.Item{{X: ChannelAddress(ch)}}, sch, opt)
 		if err != nil {
@@ -127,26 +111,7 @@ func UnsubscribedAt(ch *schema.Segment, sch *schema.Schema, opt Options) (plan.E
 	}
 	stands := recipientColumn(ch, addresses[0], schema.RecipientRefusedColumn, schema.KindBool, sch, opt.Tables)
 	since := recipientColumn(ch, addresses[1], schema.RecipientUnsubscribedColumn, schema.KindTimestamp, sch, opt.Tables)
-	if onlyAddressesRefuse(opt.Tables) {
-		stored := func(column int) plan.Expr { return RefusalOf(ch, addresses[column], column, sch, opt.Tables) }
-		noReaction := &plan.In{X: stored(schema.RefusalReasonColumn)}
-		for _, reason := range []string{"bounced", "merged", "suppressed"} {
-			noReaction.Values = append(noReaction.Values, plan.TextConst(reason).Value)
-		}
-		stands = &plan.And{Terms: []plan.Expr{stored(schema.RefusedColumn), &plan.Not{X: noReaction}}}
-		since = stored(schema.RefusalTimeColumn)
-	}
 	return &plan.Case{Whens: []plan.When{{Cond: stands, Then: since}}, Else: &plan.Const{T: since.Type()}, T: since.Type()}, nil
-}
-
-// RefusalOf returns a stored column of the row of an address among a channel's refusals, or null if there is none.
-func RefusalOf(ch *schema.Segment, address plan.Expr, column int, sch *schema.Schema, tables Tables) plan.Expr {
-	t := schema.NewRefusals(sch.Refusals(ch.Name), ch.Name, 0)
-	look := &plan.Look{Key: plan.NamedAddressKey.Call(plan.Of(schema.KindInt), address), Lookup: t.ID, Column: column, T: plan.Type{Type: t.Columns[column].Type}}
-	if tables != nil {
-		look.Rows = tables.Lookup(t.ID)
-	}
-	return look
 }
 
 // AddressAndConsent returns the select list that says where a channel reaches a contact, and whether they have consented.

@@ -73,18 +73,9 @@ func definitionOf(x plan.Expr, rows Resolver) plan.Expr {
 	return x
 }
 
-// textElements is implemented by Tables that may be those of a cluster whose upgrade is not final.
-type textElements interface {
-	// OnlyTextElements says that some nodes cannot bind HAS with an INT, so that no definition may have it yet.
-	OnlyTextElements() bool
-}
-
 // asElement converts an INT to text, as values(…) stores it. Other types are unchanged.
 func (b *binder) asElement(x plan.Expr) plan.Expr {
 	if x.Type().Kind != schema.KindInt || plan.Nothing(x) {
-		return x
-	}
-	if rules, ok := b.tables.(textElements); ok && rules.OnlyTextElements() {
 		return x
 	}
 	return digitsOf(x)

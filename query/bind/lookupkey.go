@@ -18,16 +18,10 @@ type lookupGaps interface {
 	Gaps() (column int, keys []string)
 }
 
-// textKeys is implemented by Tables that may be those of a cluster whose upgrade is not final.
+// textKeys is implemented by Tables that may be those of an old catalog, whose keys are being migrated.
 type textKeys interface {
 	// OnlyTextKeys says that the data format is one whose release showed every key as a TEXT.
 	OnlyTextKeys() bool
-}
-
-// queriedKeys is implemented by Tables that may be those of a cluster whose upgrade is not final.
-type queriedKeys interface {
-	// KeysOnlyInQueries says that some nodes cannot bind the key column in a stored condition.
-	KeysOnlyInQueries() bool
 }
 
 // KeyType returns the type of a look-up's key: INT or TEXT. tables may be nil.
@@ -52,7 +46,7 @@ func HasIntegerKey(t *schema.Table, sch *schema.Schema, tables Tables) bool {
 	return ok && rows.AllKeysAreIntegers()
 }
 
-// unstoredKeyKind serves until an upgrade to data format 16 is final. It agrees with the nodes of the older release.
+// unstoredKeyKind returns the type that a key showed before data format 16, from which on the catalog stores it.
 func unstoredKeyKind(t *schema.Table, sch *schema.Schema, tables Tables) schema.Kind {
 	format, ok := tables.(textKeys)
 	if t.List() || t.Refusals || ok && format.OnlyTextKeys() {
@@ -79,10 +73,6 @@ func (b *binder) lookupKey(x *ast.Name) (plan.Expr, error) {
 		return nil, diag.New(diag.Type, x.Span(), "the look-up %s is found by a TEXT, INT or KEY; the property %s is %s", phrase.Name(t.Name), phrase.Name(t.Key), key.T)
 	}
 	if needs := b.scope.Needs; needs != nil {
-		if cluster, ok := b.tables.(queriedKeys); ok && cluster.KeysOnlyInQueries() {
-			return nil, diag.New(diag.Name, x.Span(), "until the upgrade is final, a stored condition cannot ask whether the look-up %s has a row", phrase.Name(t.Name)).
-				WithHint("compare one of its other columns; the event's own property is %s", phrase.Name(t.Key))
-		}
 		needs.Tables = append(needs.Tables, t.ID)
 	}
 	// Programs know the key of an INT property as a number here, even if the look-up stores a TEXT.

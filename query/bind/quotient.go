@@ -23,16 +23,11 @@ func roundsAddends(b *binder) bool {
 	return ok && rules.RoundsAddends()
 }
 
-func lacksSortKeys(b *binder) bool {
-	rules, ok := b.tables.(interface{ LacksSortKeys() bool })
-	return ok && rules.LacksSortKeys()
-}
-
 // sortedItem returns the item by which ORDER BY sorts an item. If a FLOAT only prints a quotient, that is a hidden item with the quotient.
 func sortedItem(b *binder, q *plan.Query, n int) int {
 	item := q.Items[n]
 	cast, isCast := item.X.(*plan.Cast)
-	if !isCast || item.SQLType != plan.SQLNumeric || cast.T.Kind != schema.KindFloat || !cast.X.Type().IsFraction() || b.forOperators || lacksSortKeys(b) {
+	if !isCast || item.SQLType != plan.SQLNumeric || cast.T.Kind != schema.KindFloat || !cast.X.Type().IsFraction() || b.forOperators {
 		return n
 	}
 	item.X = cast.X

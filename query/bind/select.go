@@ -104,11 +104,7 @@ func (b *binder) orderBy(q *plan.Query, s *ast.Select) error {
 		}
 		q.Order = append(q.Order, plan.Order{Item: n, Desc: o.Desc})
 	}
-	switch {
-	case b.forOperators: // these do it when they send a piece to the shards
-	case lacksSortKeys(b):
-		q.RefineOrder()
-	default:
+	if !b.forOperators { // these do it when they send a piece to the shards
 		q.OrderBySortKeys(!HasOlderDefaults(b.tables))
 	}
 	return nil

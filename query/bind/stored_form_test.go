@@ -7,12 +7,11 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/parse"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-func storedForm(text string, tables bind.Tables) (ast.Expr, error) {
+func storedForm(text string) (ast.Expr, error) {
 	sch := &schema.Schema{Values: []schema.Segment{{ID: 1, Name: "k", Value: true, Text: "3"}, {ID: 2, Name: "lim", Value: true, Text: "'30'"}}}
 	for i, kind := range []schema.Kind{schema.KindInt, schema.KindDate, schema.KindText, schema.KindBool, schema.KindSet} {
 		name := []string{"n", "d", "s", "ok", "tags"}[i]
@@ -20,7 +19,7 @@ func storedForm(text string, tables bind.Tables) (ast.Expr, error) {
 	}
 	sch.Events = []schema.EventType{{ID: 1, Name: "buy", Props: []schema.Property{{ID: schema.FirstPropID, Name: "sku", Type: schema.Type{Kind: schema.KindText}}}}}
 	sch.Tables = []schema.Table{{ID: 1, Name: "product", Key: "sku"}}
-	opt := bind.Options{Tables: tables, Params: map[string]schema.Value{"day": {Kind: schema.KindDate, I: 1}, "none": {Kind: schema.KindSet}}}
+	opt := bind.Options{Params: map[string]schema.Value{"day": {Kind: schema.KindDate, I: 1}, "none": {Kind: schema.KindSet}}}
 	x, err := parse.Condition(text)
 	if err == nil {
 		x, err = bind.Inline(x, sch, opt)
@@ -46,27 +45,20 @@ func TestStoredForm(t *testing.T) {
 		{"n IN $none OR s NOT IN $none OR tags HAS ANY $none", "FALSE OR TRUE OR tags HAS ANY set()"},
 		{"DID buy[product.sku IS NULL]", "DID buy[product.sku IS NULL]"},
 	} {
-		got, err := storedForm(c.written, nil)
+		got, err := storedForm(c.written)
 		if err != nil || print.Expr(got) != c.stored {
 			t.Errorf("%s\n got %s, %v\nwant %s", c.written, print.Expr(got), err, c.stored)
 		}
 	}
 }
 
-type upgradingTables struct{ bind.Tables }
-
-func (upgradingTables) Lookup(schema.TableID) plan.LookupRows { return nil }
-
-func (upgradingTables) KeysOnlyInQueries() bool { return true }
-
 func TestStoredFormIsRefused(t *testing.T) {
 	for _, c := range []struct{ written, want string }{
 		{"n > '1' AND nothing", "nothing"},
 		{"n > 'x'", "do not compare"},
 		{"'3' IN (n" + strings.Repeat(", n", 11_000) + ")", "cannot be stored with its values converted"},
-		{"DID buy[product.sku IS NULL]", "until the upgrade is final"},
 	} {
-		if _, err := storedForm(c.written, upgradingTables{}); err == nil || !strings.Contains(err.Error(), c.want) {
+		if _, err := storedForm(c.written); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%.50s: got %v, want %s", c.written, err, c.want)
 		}
 	}
