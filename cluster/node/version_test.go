@@ -3,6 +3,7 @@ package node
 import (
 	"errors"
 	"fmt"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -139,4 +140,21 @@ func TestManualFinalize(t *testing.T) {
 		t.Errorf("after: format %d, %v", format, err)
 	}
 	wantVersion(t, n, replica.NewestVersion())
+}
+
+// A program that knows no newer version keeps its catalog below the floor, as a node does that lags behind the raise.
+func TestRequestsAreRefusedBelowTheFloor(t *testing.T) {
+	for _, version := range []uint64{catalog.FloorVersion - 1, catalog.FloorVersion} {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		n := open(t, Config{behaviours: replica.Behaviours()[:version], Cluster: &ClusterConfig{Listener: listener, LeaderWait: 50 * time.Millisecond}})
+		serves := version == catalog.FloorVersion
+		for _, err := range []error{n.SyncCatalogAsAsked(t.Context()), n.SyncCatalog(t.Context())} {
+			if (err == nil) != serves {
+				t.Errorf("version %d: %v", version, err)
+			}
+		}
+	}
 }

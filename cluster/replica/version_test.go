@@ -114,3 +114,20 @@ func TestImageOfAnOlderVersionIsReplaced(t *testing.T) {
 		t.Error("the new image is old too")
 	}
 }
+
+func TestALeaderRaisesItsGroupBeforeAnyProposal(t *testing.T) {
+	t.Parallel()
+	add := Proposal{Kind: kindAdd, Payload: []byte{1}}
+	cfg := Config{Dir: t.TempDir(), MinVersion: 3, BeforeMinVersion: []Proposal{add}}
+	// The second start replays the log, and has nothing to raise.
+	for _, want := range [][]uint64{{1, 3}, {1, 3, 3}} {
+		g, j := start(t, cfg)
+		if _, err := g.Propose(t.Context(), add); err != nil {
+			t.Fatal(err)
+		}
+		if !slices.Equal(j.versions, want) {
+			t.Errorf("commands took effect under %v, want %v", j.versions, want)
+		}
+		closeGroup(t, g)
+	}
+}
