@@ -63,7 +63,7 @@ type httpClient struct{ *bench.Client }
 
 func (e *endpoint) overHTTP(context.Context) (connection, error) {
 	c := bench.NewClient(e.URL)
-	c.Token, c.Transport.TLSClientConfig, c.Transport.DialContext = e.appToken, e.Transport.TLSClientConfig, e.dial
+	c.Token, c.Transport.TLSClientConfig, c.Transport.DialContext = e.appToken, e.trust, e.dial
 	return httpClient{c}, nil
 }
 
@@ -102,7 +102,7 @@ func (e *endpoint) flightClient() (flightClient, error) {
 	headers, transport := metadata.Pairs("base", e.Base), insecure.NewCredentials()
 	if e.secure {
 		headers.Set("authorization", "Bearer "+e.appToken)
-		transport = credentials.NewTLS(e.Transport.TLSClientConfig)
+		transport = credentials.NewTLS(e.trust)
 	}
 	dial := func(ctx context.Context, address string) (net.Conn, error) { return e.dial(ctx, "tcp", address) }
 	c, err := flightsql.NewClient(e.flightAddress, nil, nil, grpc.WithTransportCredentials(transport), grpc.WithContextDialer(dial))
@@ -143,7 +143,7 @@ func (e *endpoint) postgresClient(ctx context.Context) (postgresClient, error) {
 	if err != nil {
 		return postgresClient{}, err
 	}
-	cfg.TLSConfig, cfg.Password, cfg.DialFunc = e.Transport.TLSClientConfig, e.appToken, e.dial
+	cfg.TLSConfig, cfg.Password, cfg.DialFunc = e.trust, e.appToken, e.dial
 	c, err := pgconn.ConnectConfig(ctx, cfg)
 	return postgresClient{c}, err
 }

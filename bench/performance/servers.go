@@ -37,6 +37,7 @@ type muster struct {
 	*bench.Client
 	dir   string
 	nodes []*node
+	trust *tls.Config // for the clients of all protocols; nil unless it is secure
 
 	commandTime time.Duration // processor time of the commands that have ended
 	batches     atomic.Uint64 // that writeEvents has sent
@@ -95,8 +96,9 @@ func (m *muster) requireLogin() error {
 	if err != nil {
 		return err
 	}
-	m.Transport.TLSClientConfig = &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "127.0.0.1"}
-	m.Transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(authority)
+	m.trust = &tls.Config{RootCAs: x509.NewCertPool(), ServerName: "127.0.0.1"}
+	m.trust.RootCAs.AppendCertsFromPEM(authority)
+	m.Transport.TLSClientConfig = m.trust
 	m.Token = "mst_" + rand.Text() + rand.Text()
 	tokenFile := filepath.Join(m.dir, "token")
 	m.options = slices.Concat(m.options, []string{"--certs", m.certs(), "--tls", "--login", "--admin-token-file", tokenFile})

@@ -36,7 +36,7 @@ func (e *endpoint) stall(ctx context.Context, addr string) error {
 		context.AfterFunc(ctx, func() { _ = c.Close() })
 		to := io.Writer(c)
 		if kind[0] != "" {
-			cfg := e.Transport.TLSClientConfig.Clone()
+			cfg := e.trust.Clone()
 			cfg.NextProtos = kind[:1]
 			to = tls.Client(c, cfg)
 		}
