@@ -100,3 +100,18 @@ func TestNewerImage(t *testing.T) {
 		}
 	}
 }
+
+// The file is the image of filled as the data formats before 14 wrote it, with the whole state in its first line.
+func TestAnImageWithoutPartsIsRead(t *testing.T) {
+	img, err := os.ReadFile("testdata/without-parts.image")
+	if err != nil || !bytes.Contains(img, []byte("MUSTROW1")) {
+		t.Fatalf("the file is no such image: %v", err)
+	}
+	c := New()
+	if err := c.Restore(bytes.NewReader(img)); err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(written(t, c), written(t, filled(t))) {
+		t.Error("the catalog differs from the one that the same commands make")
+	}
+}
