@@ -181,12 +181,12 @@ func (c *Catalog) replaceBy(fresh *Catalog) {
 // readRows reads what stands behind the JSON.
 func (c *Catalog) readRows(r *bufio.Reader) error {
 	if _, err := r.ReadByte(); err != nil { // the end of the line
-		return c.allThere(err)
+		return c.endAfterLine(err)
 	}
 	head := make([]byte, len(rowsName)+1)
 	n, err := io.ReadFull(r, head)
 	if n == 0 {
-		return c.allThere(err)
+		return c.endAfterLine(err)
 	}
 	if err != nil {
 		return err
@@ -209,6 +209,14 @@ func (c *Catalog) readRows(r *bufio.Reader) error {
 		}
 	}
 	return c.allThere(io.EOF)
+}
+
+// endAfterLine judges an image that ends after its first line. Only those from before there were versions of the cluster may.
+func (c *Catalog) endAfterLine(err error) error {
+	if errors.Is(err, io.EOF) && c.st.Cluster != 0 {
+		return io.ErrUnexpectedEOF
+	}
+	return c.allThere(err)
 }
 
 func (c *Catalog) readTable(r *bufio.Reader) error {

@@ -189,6 +189,8 @@ func TestTablesInImages(t *testing.T) {
 	if l := back.Tables(shop(t, back)).List(2); l.Len() != 2 || l.Version() != 400 {
 		t.Error("a list is another")
 	}
+	mustApply(t, c, &Command{Op: OpRaiseCluster, Cluster: FloorVersion})
+	img = written(t, c)
 	line := bytes.IndexByte(img, '\n')
 	for n := line - 1; n < len(img); n++ {
 		if err := New().Restore(bytes.NewReader(img[:n])); err == nil {
