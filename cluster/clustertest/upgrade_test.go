@@ -102,7 +102,7 @@ func TestAnOlderBackupIsMigratedInARestoredCluster(t *testing.T) {
 		}
 		c.createLiveShop(1)
 		c.Ask(0, "shop", "CREATE EVENT sent (step INT)")
-		c.Ask(0, "shop", "CREATE TRIGGER hook ON SEGMENT big POST '"+receiver.URL+"' WITH (record = sent)")
+		c.Ask(0, "shop", "CREATE TRIGGER hook ON SEGMENT big ENTERED POST '"+receiver.URL+"' WITH (record = sent)")
 		if got := writerOfMails(c.Node(0)); got != "" {
 			t.Fatalf("the backup has the writer %q already", got)
 		}
