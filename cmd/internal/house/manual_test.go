@@ -9,8 +9,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-
-	"github.com/musterdb/muster/storage/testseed"
 )
 
 // upgradePage is the only page for users, besides the changelog, that may speak of old releases.
@@ -44,7 +42,6 @@ func oldReleasePattern(t *testing.T, root string) *regexp.Regexp {
 
 // TestManualDescribesToday holds that the pages for users, and the help, leave old releases to the page on upgrading.
 func TestManualDescribesToday(t *testing.T) {
-	testseed.SkipIfQuick(t)
 	root := filepath.Join("..", "..", "..")
 	oldRelease := oldReleasePattern(t, root)
 	check := func(place, text string) {
