@@ -53,7 +53,7 @@ const (
 	TopRows          Path = "top rows"           // rows beyond the LIMIT are dropped before they are copied
 	IDOrder          Path = "order of ids"       // a page by id reads only the contacts between its ends
 	DirectIndex      Path = "direct index"       // hash tables find small keys in an array
-	Repeats          Path = "repeats"            // neighbouring rows with one key are aggregated together
+	Repeats          Path = "repeats"            // distinct counts, extremes and modes take a run of equal events once
 	RangeJoin        Path = "range join"         // a join searches its bounds instead of testing each pair
 	TopRanks         Path = "top ranks"          // a window sorts only the rows whose rank may pass the filter above it
 	Selection        Path = "selection"          // a percentile finds its ranks without sorting

@@ -16,7 +16,6 @@ func (t *Table) Counts(i int) []uint64 { return t.aggregators[i].(*count).n }
 // AddRows counts each row in its slot. Aggregate i must be a count.
 func (t *Table) AddRows(i int, slots []int32, rows []uint32) {
 	n := t.Counts(i)
-	rows = addRuns(t.aggregators[i], slots, nil, rows)
 	if len(rows) == len(slots) {
 		for _, slot := range slots {
 			n[slot]++
@@ -36,9 +35,9 @@ func (t *Table) AddWords(i int, slots []int32, words []int64, rows []uint32) err
 	case *count:
 		t.AddRows(i, slots, rows)
 	case *sum:
-		y.addWords(slots, words, addRuns(y, slots, words, rows))
+		y.addWords(slots, words, rows)
 	case *wordMinMax:
-		y.addWords(slots, words, addRuns(y, slots, words, rows))
+		y.addWords(slots, words, rows)
 	case *wordDistinct, *computedDistinct:
 		growth = wordLogOf(y).addWords(slots, words, rows)
 	default:

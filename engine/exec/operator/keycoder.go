@@ -6,9 +6,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/internal/hashtable"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar/exact"
-	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
-	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -32,7 +30,6 @@ type keyCoder struct {
 	// These are of the batch at hand.
 	words   [][]int64 // by column
 	numbers []int32
-	taken   []values
 }
 
 type keyColumn struct {
@@ -95,16 +92,25 @@ func (t *keyCoder) number(keys batch) (numbers []int32, newRows []uint32, err er
 	if v := t.codesOf(keys); v != nil && !t.table.MostlyNew() && t.findCodes(v) {
 		return t.numbers, nil, nil
 	}
-	starts, heads := t.longRuns(keys)
-	if heads == nil {
-		return t.numberEach(keys)
-	}
-	numbers, newRows, err = t.numberEach(t.take(keys, heads))
-	if err != nil {
+	if err := t.readWords(keys, true); err != nil {
 		return nil, nil, err
 	}
-	kernel.Take(newRows, heads, newRows)
-	return t.spread(numbers, starts, keys.rows), newRows, nil
+	numbers = t.numbersFor(keys.rows)
+	if len(t.columns) == 0 {
+		clear(numbers)
+		newRows = t.e.rowsFrom(0, 1-t.len)
+		t.len = 1
+		return numbers, newRows, nil
+	}
+	if t.expectsFew && t.len == 0 {
+		memory := t.held.memory()
+		memory.Spare /= 8 // each operator of each worker asks for such an index
+		t.table.ExpectFew(memory)
+	}
+	newRows = t.e.rowList(keys.rows)
+	t.failed = t.table.Intern(t.held.memory(), numbers, t.words, allRows[:keys.rows], &newRows)
+	t.len = t.table.Len()
+	return numbers, newRows, t.failed
 }
 
 // codesOf returns the only column of some keys if the table can find its integers as they are, and else nil.
@@ -141,81 +147,12 @@ func (t *keyCoder) findCodes(v *vector.Vector) bool {
 	return hashtable.FindCodes(&t.table, numbers, v.I64(), 0)
 }
 
-// longRuns marks and lists the first row of each run of equal keys, before their columns are widened. It returns nil if runs are short.
-func (t *keyCoder) longRuns(keys batch) (starts []uint64, heads []uint32) {
-	const minRows, minRun = 64, 4
-	if keys.rows < minRows || len(t.columns) == 0 {
-		return nil, nil
-	}
-	starts = noBits(t.e, keys.rows)
-	for _, v := range keys.columns[:len(t.columns)] {
-		if v.vector == nil {
-			return nil, nil
-		}
-		v.vector.MarkChanges(starts)
-		kernel.Trim(starts, keys.rows)
-		if minRun*kernel.Count(starts) > keys.rows {
-			return nil, nil
-		}
-	}
-	if !fastpath.On(fastpath.Repeats) {
-		return nil, nil
-	}
-	return starts, kernel.AppendRowsFrom(t.e.rowList(keys.rows), starts, 0)
-}
-
-func (t *keyCoder) take(keys batch, rows []uint32) batch {
-	t.taken = t.e.takeAll(t.taken[:0], keys.columns[:len(t.columns)], rows)
-	return batch{len(rows), t.taken}
-}
-
-// spread turns the numbers of runs into those of their rows.
-func (t *keyCoder) spread(numbers []int32, starts []uint64, rows int) []int32 {
-	ofRuns := append(t.e.rowList(len(numbers)), asRows(numbers)...)
-	kernel.SpreadRuns(asRows(t.numbersFor(rows)), ofRuns, starts)
-	return t.numbers
-}
-
-func (t *keyCoder) numberEach(keys batch) (numbers []int32, newRows []uint32, _ error) {
-	if err := t.readWords(keys, true); err != nil {
-		return nil, nil, err
-	}
-	numbers = t.numbersFor(keys.rows)
-	if len(t.columns) == 0 {
-		clear(numbers)
-		newRows = t.e.rowsFrom(0, 1-t.len)
-		t.len = 1
-		return numbers, newRows, nil
-	}
-	if t.expectsFew && t.len == 0 {
-		memory := t.held.memory()
-		memory.Spare /= 8 // each operator of each worker asks for such an index
-		t.table.ExpectFew(memory)
-	}
-	newRows = t.e.rowList(keys.rows)
-	t.failed = t.table.Intern(t.held.memory(), numbers, t.words, allRows[:keys.rows], &newRows)
-	t.len = t.table.Len()
-	return numbers, newRows, t.failed
-}
-
 // find is number for a table that is complete. A key that it lacks gets notFound.
 func (t *keyCoder) find(keys batch) ([]int32, error) {
 	if v := t.codesOf(keys); v != nil {
 		t.findCodes(v)
 		return t.numbers, nil
 	}
-	starts, heads := t.longRuns(keys)
-	if heads == nil {
-		return t.findEach(keys)
-	}
-	numbers, err := t.findEach(t.take(keys, heads))
-	if err != nil {
-		return nil, err
-	}
-	return t.spread(numbers, starts, keys.rows), nil
-}
-
-func (t *keyCoder) findEach(keys batch) ([]int32, error) {
 	if err := t.readWords(keys, false); err != nil {
 		return nil, err
 	}
