@@ -19,14 +19,6 @@ func AddressKey[Text string | []byte](address Text) (key int64, ok bool) {
 	return int64(xxh3.Hash(folded) >> 1), len(folded) > 0
 }
 
-func addressKey(a []Value) (Value, error) {
-	key, ok := AddressKey(a[0].S)
-	if !ok {
-		return Value{}, nil
-	}
-	return intValue(key), nil
-}
-
 // Medium is what the form of an address says about it. The values are stored.
 type Medium uint8
 

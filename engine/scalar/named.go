@@ -129,7 +129,6 @@ var namedFunctions = map[plan.Named]function{
 	plan.NamedSortKeyLow:  func(a []Value) (Value, error) { return Number(exact.FromFloat(a[0].Num.SortKey().Low)), nil },
 	plan.NamedSortTail:    func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendSortTail(nil))), nil },
 	plan.NamedExactText:   func(a []Value) (Value, error) { return Text(string(a[0].Num.AppendExactText(nil))), nil },
-	plan.NamedAddressKey:  addressKey,
 	plan.NamedRecipient:   recipientKey,
 	plan.NamedAge:         age,
 	plan.NamedClock:       clockOfText,

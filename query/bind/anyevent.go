@@ -9,24 +9,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// olderAnyEvent is implemented by Tables, for the reason that OlderRules is.
-type olderAnyEvent interface {
-	// AnyEventHasMails says that ANY EVENT leaves out no type. The binder asks only where it would leave one out.
-	AnyEventHasMails() bool
-}
-
-// HasOlderDefaults says that tables are of a moment before data format 19. ANY EVENT then counts most passive events, a birthday without
-// a year has an age, and a deletion spares future events. The binder asks only where that matters.
-func HasOlderDefaults(tables Tables) bool {
-	rules, ok := tables.(interface{ HasOlderDefaults() bool })
-	return ok && rules.HasOlderDefaults()
-}
-
 // passiveOf returns the events of a type that ANY EVENT leaves out.
 func (b *binder) passiveOf(ev *schema.EventType) names.Passive {
 	if names.IsOfCampaigns(ev, b.sch) {
-		rules, ok := b.tables.(olderAnyEvent)
-		return names.Passive{All: !ok || !rules.AnyEventHasMails()}
+		return names.Passive{All: !anyEventHasMails(b)}
 	}
 	passive := names.PassiveOf(ev)
 	if passive.Some() && HasOlderDefaults(b.tables) {

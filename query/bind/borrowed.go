@@ -15,20 +15,6 @@ import (
 // What only one dialect defines has that meaning in both. Muster's dialect borrows PostgreSQL's functions, and lends its formulas. The
 // arguments keep the dialect of their statement.
 
-// IsBorrowed reports whether one node of a tree in Muster's dialect is bound by PostgreSQL's definition. Programs before data format 17
-// refuse it.
-func IsBorrowed(x ast.Expr) bool {
-	switch x := x.(type) {
-	case *ast.TryCast:
-		return ast.IsBorrowedType(x.Type.Name) || x.Type.Name == ast.TypeLocalTimestamp
-	case *ast.Binary:
-		return isLike(x) && !isWrittenOut(x.Y)
-	case *ast.Call:
-		return x.Fn.Name == ast.MakeInterval || isBorrowedCall(x) || isClockOfDifference(x)
-	}
-	return false
-}
-
 // isWrittenOut reports whether an expression is a literal or a parameter, with or without casts.
 func isWrittenOut(x ast.Expr) bool {
 	switch x := ast.Bare(x).(type) {
@@ -75,14 +61,6 @@ var timeFields = map[plan.Fn]string{plan.FnYear: "year", plan.FnMonth: "month", 
 
 func isExtract(x *ast.Call) bool {
 	return (x.Fn.Name == "extract" || x.Fn.Name == "date_part") && len(x.Args) == 2
-}
-
-// isClockOfDifference reports whether a call takes the hours, minutes or seconds of one time minus another.
-func isClockOfDifference(x *ast.Call) bool {
-	if isExtract(x) {
-		return formula.Unit(x.Args[0]) != "day" && formula.IsDifference(x.Args[1])
-	}
-	return x.Fn.Name == "hour" && len(x.Args) == 1 && formula.IsDifference(x.Args[0])
 }
 
 // hasFields reports whether a duration is one time minus another, or may be such a column of a subquery.

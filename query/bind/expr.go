@@ -387,7 +387,7 @@ func (b *binder) castOf(x *ast.TryCast, o operand) (plan.Expr, error) {
 			return e, nil
 		}
 	}
-	if x.Strict && (b.postgres() || IsBorrowed(x)) {
+	if x.Strict && (b.postgres() || ast.IsBorrowedType(x.Type.Name) || x.Type.Name == ast.TypeLocalTimestamp) {
 		return b.postgresCast(x, o)
 	}
 	if x.Strict {

@@ -18,12 +18,6 @@ type lookupGaps interface {
 	Gaps() (column int, keys []string)
 }
 
-// textKeys is implemented by Tables that may be those of an old catalog, whose keys are being migrated.
-type textKeys interface {
-	// OnlyTextKeys says that the data format is one whose release showed every key as a TEXT.
-	OnlyTextKeys() bool
-}
-
 // KeyType returns the type of a look-up's key: INT or TEXT. tables may be nil.
 func KeyType(t *schema.Table, sch *schema.Schema, tables Tables) schema.Type {
 	if HasIntegerKey(t, sch, tables) {
@@ -48,8 +42,7 @@ func HasIntegerKey(t *schema.Table, sch *schema.Schema, tables Tables) bool {
 
 // unstoredKeyKind returns the type that a key showed before data format 16, from which on the catalog stores it.
 func unstoredKeyKind(t *schema.Table, sch *schema.Schema, tables Tables) schema.Kind {
-	format, ok := tables.(textKeys)
-	if t.List() || t.Refusals || ok && format.OnlyTextKeys() {
+	if t.List() || t.Refusals || onlyTextKeys(tables) {
 		return schema.KindText
 	}
 	return sch.KeyKindFor(t.Key)

@@ -9,19 +9,7 @@ import (
 )
 
 // A quotient is rounded to its type's decimals only where it is printed or stored (rule 4.9). Nodes before data format 17 also rounded
-// what an aggregate takes, and this file keeps their plans for as long as such a node or its log may evaluate them.
-
-// olderQuotients is implemented by Tables, for the reason that OlderRules is.
-type olderQuotients interface {
-	// RoundsAddends says that aggregates take quotients as they are printed, and that a fraction beyond 128 bits overflows. The binder
-	// asks only where a quotient is aggregated or calculated with.
-	RoundsAddends() bool
-}
-
-func roundsAddends(b *binder) bool {
-	rules, ok := b.tables.(olderQuotients)
-	return ok && rules.RoundsAddends()
-}
+// what an aggregate takes, and this file keeps their plans for the replay of their logs.
 
 // sortedItem returns the item by which ORDER BY sorts an item. If a FLOAT only prints a quotient, that is a hidden item with the quotient.
 func sortedItem(b *binder, q *plan.Query, n int) int {

@@ -186,21 +186,6 @@ func (s Scope) ofLookup(x *ast.Name) (meaning, error) {
 	return meaning{"the column " + phrase.Name(column) + " of the look-up " + name, "rename one of them: RENAME LOOKUP " + name + " TO …", out}, nil
 }
 
-// olderKeys is implemented by look-ups that may be of a moment before data format 17.
-type olderKeys interface {
-	// OnlyPlainIntegers says that an INT does not find a key such as 1.0. It is asked only where there is such a key.
-	OnlyPlainIntegers() bool
-}
-
-// KeyFor returns the key of a Look. Under the older rule an INT is sought as a text, which finds only itself.
-func (s Scope) KeyFor(look *plan.Look, key plan.Expr) plan.Expr {
-	rules, mayBeOlder := s.Lookups.(olderKeys)
-	if mayBeOlder && key.Type().Kind == schema.KindInt && plan.DecimalKeysOf(look.Rows) != nil && rules.OnlyPlainIntegers() {
-		return &plan.Cast{X: key, T: plan.Of(schema.KindText)}
-	}
-	return key
-}
-
 // look returns a column of a look-up, without its key yet.
 func (s Scope) look(t *schema.Table, column int, at diag.Span) (*plan.Look, error) {
 	s.Needs.table(t)

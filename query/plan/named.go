@@ -11,8 +11,6 @@ type Named string
 const (
 	// NamedFail (reason, x, …) fails the statement with a constant reason.
 	NamedFail Named = "fail"
-	// NamedAddressKey (text) is the INT under which a channel knows an address, or null if the text is blank.
-	NamedAddressKey Named = "address_key"
 	// NamedRecipient (id, address) is the TEXT by which a table of refusals is asked about both, or null if the address is blank.
 	NamedRecipient Named = "recipient"
 	// NamedTry (x) is x, or null where x fails or does not fit into a column.

@@ -10,7 +10,6 @@ import (
 )
 
 var namedUnaries = map[plan.Named]func(*batch, *Vector) *Vector{
-	plan.NamedAddressKey:  addressKeys,
 	plan.NamedFraction:    fractionTexts,
 	plan.NamedRoundEven:   roundedToEven,
 	plan.NamedSortKeyHigh: highSortKeys,
