@@ -3,14 +3,13 @@ package api
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/incremental/transition"
@@ -188,23 +187,22 @@ func (s *recordedShop) runUnder(ctx context.Context, statements ...string) {
 }
 
 // TestUpgradeWithDroppedHistory has a cluster go over to the second derivation when the feed has lost an entry that a segment asks for.
+// The contact a has entered trial (n = 1) 200 minutes ago. never is n = 1 AND NOT ENTERED SEGMENT trial WITHIN 1d, and settled is
+// IN SEGMENT trial FOR 1m.
 func TestUpgradeWithDroppedHistory(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "muster.json"), []byte(`{"product": "muster", "format": 6}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s := newRecordedShop(t, node.Config{Dir: dir, ManualFinalize: true, FeedBytes: 1024},
-		"UPSERT CONTACT 'a' SET n = 0", "CREATE LIVE SEGMENT trial AS n = 1", "CREATE LIVE SEGMENT noisy AS DID buy WITHIN 1s")
-	s.after(time.Minute, "UPSERT CONTACT 'a' SET n = 1", "CREATE LIVE SEGMENT never AS n = 1 AND NOT ENTERED SEGMENT trial WITHIN 1d")
-	for range 200 {
-		s.after(time.Minute, "TRACK buy FOR 'a'")
-	}
-	s.run("CREATE LIVE SEGMENT settled AS IN SEGMENT trial FOR 1m")
+	old := fixture.Unpack(t, "6-dropped-history")
+	s := &recordedShop{t: t, cfg: node.Config{Dir: old.Dir, FeedBytes: 1024}}
+	s.now.Store(old.Clock)
+	s.cfg.Clock = s.now.Load
+	_, s.Session = reopen(t, nil, s.cfg)
+	t.Cleanup(func() { s.node.Close(context.Background()) })
 	l := s.listen("never", "settled")
-	if _, err := s.node.Operate(t.Context(), node.Operation{Op: "finalize"}); err != nil {
+	beforeUpgrade, err := node.ParsePosition(old.Notes["position"])
+	if err != nil {
 		t.Fatal(err)
 	}
+	l.from = beforeUpgrade
 	l.hears()
 	s.run("UPSERT CONTACT 'a' SET n = 0")
 	l.hears("a-settled write")

@@ -3,8 +3,6 @@ package scenario_test
 import (
 	"testing"
 	"time"
-
-	"github.com/musterdb/muster/cluster/node"
 )
 
 func TestCampaignMakesNobodyActive(t *testing.T) {
@@ -44,30 +42,22 @@ func TestAnyEventWithoutOtherTypes(t *testing.T) {
 	}
 }
 
+// The trigger t is on adult, which is NEVER DID ANY EVENT and empty: a has an event of campaign_plan, and b a visit.
 func TestAnyEventChangesSilentlyAtTheUpgrade(t *testing.T) {
 	t.Parallel()
-	f := &mailing{clocked: newClockedAtVersion6(t)}
-	f.do("TRACK campaign_plan FOR 'a'; TRACK visit FOR 'b'; CREATE OR REPLACE LIVE SEGMENT adult AS NEVER DID ANY EVENT; CREATE TRIGGER t" + f.post)
-	f.answers("COUNT IN SEGMENT adult OR NEVER DID ANY EVENT", "0")
-	if _, err := f.node.Operate(t.Context(), node.Operation{Op: "finalize"}); err != nil {
-		t.Fatal(err)
-	}
+	f := newClocked(t)
+	f.upgrade("10-any-event")
 	f.restart()
 	f.answers("COUNT IN SEGMENT adult AND NEVER DID ANY EVENT", "1")
 	f.do("TRACK visit FOR 'a'")
 	f.gets(1, "a:left")
 }
 
+// The trigger t is on adult, which is NEVER DID ANY EVENT and empty: SendGrid has reported a delivery to a, and an opening by b.
 func TestDeliveriesBecomePassiveAtTheUpgrade(t *testing.T) {
 	t.Parallel()
-	f := &mailing{clocked: newClockedAtVersion6(t)}
-	f.do("CREATE SOURCE provider WEBHOOK INTO mail WITH (preset = sendgrid)")
-	f.do("TRACK mail FOR 'a' (kind = 'delivered'); TRACK mail FOR 'b' (kind = 'opened')")
-	f.do("CREATE OR REPLACE LIVE SEGMENT adult AS NEVER DID ANY EVENT; CREATE TRIGGER t" + f.post)
-	f.answers("COUNT IN SEGMENT adult OR NEVER DID ANY EVENT", "0")
-	if _, err := f.node.Operate(t.Context(), node.Operation{Op: "finalize"}); err != nil {
-		t.Fatal(err)
-	}
+	f := newClocked(t)
+	f.upgrade("10-deliveries")
 	f.restart()
 	f.answers("COUNT IN SEGMENT adult AND NEVER DID ANY EVENT", "1")
 	f.do("TRACK mail FOR 'a' (kind = 'clicked')")

@@ -1,8 +1,6 @@
 package scenario_test
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -181,36 +179,6 @@ func TestChannelUnderMasks(t *testing.T) {
 		}
 	}
 	f.reaches("b")
-}
-
-func TestChannelsAndCampaignsWaitForTheUpgrade(t *testing.T) {
-	f := campaigning{newMailing(t)}
-	f.cfg.Dir = t.TempDir()
-	f.cfg.ManualFinalize = true
-	if err := os.WriteFile(filepath.Join(f.cfg.Dir, "muster.json"), []byte(`{"product": "muster", "format": 13}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	f.restart()
-	f.do("CREATE BASE shop; CREATE EVENT open; UPSERT CONTACT 'a' SET n = 1")
-	statements := []string{
-		"CREATE CHANNEL mail ADDRESS id CONSENT (TRUE)" + f.to, "CREATE CAMPAIGN c FOR TRUE WITH (channel = mail)", "SEND CAMPAIGN c",
-		"CREATE TRIGGER steps ON EVENT open" + f.to + " THEN AFTER 1d", "CREATE TRIGGER held ON EVENT open" + f.to + " WITH (holdout = 10)",
-		"CREATE TRIGGER paused ON EVENT open" + f.to + " WITH (paused = TRUE)",
-		"ALTER EVENT open WITH (role = opened)", "CREATE EVENT bounce WITH (passive = TRUE)",
-	}
-	before := f.do("SHOW DEFINITIONS")
-	for _, statement := range statements {
-		f.refuses(statement, "needs version 10")
-	}
-	if after := f.do("SHOW CHANNELS; SHOW CAMPAIGNS; SHOW EVENT ROLES; REPORT CAMPAIGNS; SHOW DEFINITIONS"); after != before {
-		t.Errorf("the refused statements have left\n%s", after)
-	}
-	f.cfg.ManualFinalize = false
-	f.restart()
-	for _, statement := range statements {
-		f.do(statement)
-	}
-	f.becomes("done | 1 | 1 | 0 | 0 | 1 |")
 }
 
 func TestChannelThatACapImpliesOutlastsTheCap(t *testing.T) {

@@ -3,8 +3,6 @@ package scenario_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -123,23 +121,11 @@ func TestRefusalsAreInDumps(t *testing.T) {
 	f.refuses("UNSUBSCRIBE ADDRESS 'muster-choices:1:AAAA' FROM mail", "not a row of refusals")
 }
 
+// The trigger t is on REACHABLE BY mail, which has b, c, d and e. The addresses of a and c have unsubscribed, that of c in another
+// spelling. b and e have an event with the role unsubscribed; b has moved since, and e has subscribed again.
 func TestRefusalsAreUpgradedWithoutAMail(t *testing.T) {
 	f := newMailing(t)
-	f.cfg.Dir = t.TempDir()
-	f.cfg.ManualFinalize = true
-	if err := os.WriteFile(filepath.Join(f.cfg.Dir, "muster.json"), []byte(`{"product": "muster", "format": 15}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	f.restart()
-	f.do("CREATE BASE shop; CREATE EVENT bye WITH (role = unsubscribed); CREATE ATTRIBUTE email TEXT; CREATE CHANNEL mail ADDRESS email CONSENT (TRUE)")
-	f.do("INSERT INTO contacts (id, email) VALUES ('a', 'a@x'), ('b', 'b@x'), ('d', 'd@x'), ('e', 'e@x')")
-	f.do("UNSUBSCRIBE ADDRESS 'a@x', '+48600100200' FROM mail; TRACK bye FOR 'b'; UPSERT CONTACT 'b' SET email = 'moved@x'")
-	f.do("UPSERT CONTACT 'c' SET email = '+48 600 100 200'")
-	f.do("TRACK bye FOR 'e'; SUBSCRIBE CONTACT 'e' TO mail; CREATE LIVE SEGMENT reached AS REACHABLE BY mail; CREATE TRIGGER t ON SEGMENT reached" + f.to)
-	f.reaches("b", "c", "d", "e")
-
-	f.cfg.ManualFinalize = false
-	f.restart()
+	f.upgrade("15-reachable")
 	f.do("UPSERT CONTACT 'a' SET email = 'new@x'")
 	f.awaitUpgrade("shop")
 	f.reaches("b", "d", "e") // the upgrade makes no refusal of a stored event

@@ -5,7 +5,6 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
-	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -20,25 +19,27 @@ import (
 	"github.com/musterdb/muster/storage/testseed"
 )
 
-// upgrading is a server with several bases of data format 15. Each is frozen until its test lets the upgrade begin.
+// upgrading is a recorded server with bases of data format 15. Each is frozen until its test lets the upgrade begin.
+//
+// A base began with the reachable contacts a, b and c, who have the addresses a@x.example and so on, with the channel mail on the
+// attributes email and ok, and with the source grid of SendGrid. Then history N of the notes was played in the bases duringN and afterN.
 type upgrading struct {
 	*restoring
-	keys map[string]string // of each base's source
+	notes map[string]string
 }
 
-func newUpgrading(t *testing.T) *upgrading {
-	return &upgrading{newRestoringAtVersion11(t), map[string]string{}}
+func newUpgrading(t *testing.T, name string) *upgrading {
+	f, notes := newUpgraded(t, name)
+	return &upgrading{f, notes}
 }
 
-// create makes a base in which a, b and c have addresses of their own, and plays a history in it.
-func (f *upgrading) create(base, history string) {
-	f.do("CREATE BASE " + base + " WITH (spread = 1)")
-	f.play(base, "CREATE ATTRIBUTE email TEXT; CREATE ATTRIBUTE ok BOOL")
-	f.play(base, "INSERT INTO contacts (id, email, ok) VALUES ('a', 'a@x.example', TRUE), ('b', 'b@x.example', TRUE), ('c', 'c@x.example', TRUE)")
-	f.play(base, "CREATE CHANNEL mail ADDRESS email CONSENT (ok)")
-	created := f.play(base, "CREATE SOURCE grid WEBHOOK INTO mail (contact BY email = email) WITH (preset = sendgrid)")
-	f.keys[base] = regexp.MustCompile(`ms\w_[\w-]+`).FindString(created)
-	f.play(base, history+"; ALTER BASE "+base+" WITH (frozen = true)")
+// basesAfter returns the two bases of a number, which must have the given history.
+func (f *upgrading) basesAfter(number int, history string) (during, after string) {
+	f.Helper()
+	if recorded, exists := f.notes[fmt.Sprint("history ", number)]; !exists || recorded != history {
+		f.Fatalf("history %d is %q, not %q", number, recorded, history)
+	}
+	return fmt.Sprint("during", number), fmt.Sprint("after", number)
 }
 
 // play runs steps a second apart, and returns the last answer. Besides statements there are "move ID NAME", which gives a contact the
@@ -70,7 +71,7 @@ func (f *upgrading) post(base, event string, names []string) {
 		records = append(records, fmt.Sprintf(`{"event": %q, "email": "%s@x.example", "timestamp": %d, "sg_event_id": "%[2]s%[3]d"}`, event, name, f.now.Load()/1000))
 	}
 	request := httptest.NewRequest(http.MethodPost, "http://127.0.0.1/v1/sources/grid", strings.NewReader("["+strings.Join(records, ",")+"]"))
-	request.Header.Set("Authorization", "Bearer "+f.keys[base])
+	request.Header.Set("Authorization", "Bearer "+f.notes["key of "+base])
 	request.Header.Set("Content-Type", "application/json")
 	response := httptest.NewRecorder()
 	httpd.New(f.s.Service, httpd.Config{}).ServeHTTP(response, request)
@@ -116,15 +117,11 @@ type upgradeCase struct{ before, later string }
 // outcomes returns who is reachable in each case: if the later steps come during the upgrade, and if they come after it.
 func (f *upgrading) outcomes(cases []upgradeCase) (during, after []string) {
 	for i, c := range cases {
-		f.create(fmt.Sprint("during", i), c.before)
-		f.create(fmt.Sprint("after", i), c.before)
-	}
-	f.finalize()
-	for i, c := range cases {
-		release := f.begin(fmt.Sprint("during", i))
-		f.play(fmt.Sprint("during", i), c.later)
+		first, second := f.basesAfter(i, c.before)
+		release := f.begin(first)
+		f.play(first, c.later)
 		release()
-		f.begin(fmt.Sprint("after", i))()
+		f.begin(second)()
 	}
 	for i, c := range cases {
 		f.awaitUpgrade(fmt.Sprint("during", i))
@@ -164,7 +161,7 @@ func TestUpgradeFindsThePersonsOfRefusals(t *testing.T) {
 	for _, c := range all {
 		cases = append(cases, upgradeCase{c.before, c.later})
 	}
-	during, after := newUpgrading(t).outcomes(cases)
+	during, after := newUpgrading(t, "15-refusals-of-persons").outcomes(cases)
 	for i, c := range all {
 		if during[i] != c.reachable || after[i] != c.reachable {
 			t.Errorf("%q, and then %q: during the upgrade that leaves %q, and after it %q; want %q", c.before, c.later, during[i], after[i], c.reachable)
@@ -172,11 +169,18 @@ func TestUpgradeFindsThePersonsOfRefusals(t *testing.T) {
 	}
 }
 
+// The recorded histories are five steps of the kinds that the test draws.
 func TestWritesMeanTheSameDuringAnUpgrade(t *testing.T) {
+	const recorded = 60
+	f := newUpgrading(t, "15-refusals-random")
 	random := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	var cases []upgradeCase
-	for range testseed.Rounds(60) {
-		addresses := map[string]string{"a": "a", "b": "b"}
+	for i := range min(testseed.Rounds(recorded), recorded) {
+		before := f.notes[fmt.Sprint("history ", i)]
+		addresses := map[string]string{}
+		for _, id := range []string{"a", "b"} {
+			addresses[id] = id + strings.Repeat("x", strings.Count(before, "move "+id))
+		}
 		draw := func(count int) (steps string) {
 			for range count {
 				id := []string{"a", "b"}[random.IntN(2)]
@@ -194,9 +198,9 @@ func TestWritesMeanTheSameDuringAnUpgrade(t *testing.T) {
 			}
 			return steps
 		}
-		cases = append(cases, upgradeCase{before: draw(5), later: draw(3)})
+		cases = append(cases, upgradeCase{before: before, later: draw(3)})
 	}
-	during, after := newUpgrading(t).outcomes(cases)
+	during, after := f.outcomes(cases)
 	for i, c := range cases {
 		if during[i] != after[i] {
 			t.Errorf("%q, and then %q: during the upgrade that leaves %q, but after it %q", c.before, c.later, during[i], after[i])
@@ -205,12 +209,11 @@ func TestWritesMeanTheSameDuringAnUpgrade(t *testing.T) {
 }
 
 func TestMergeWaitsForTheUpgradeOfItsSourcesEvents(t *testing.T) {
-	f := newUpgrading(t)
-	f.create("old", "post unsubscribe a; move a new")
-	f.finalize()
-	time.AfterFunc(200*time.Millisecond, f.begin("old"))
-	f.play("old", "MERGE CONTACT 'a' INTO 'b'")
-	if got := f.reachable("old"); got != "c" {
+	f := newUpgrading(t, "15-refusals-special")
+	old, _ := f.basesAfter(0, "post unsubscribe a; move a new")
+	time.AfterFunc(200*time.Millisecond, f.begin(old))
+	f.play(old, "MERGE CONTACT 'a' INTO 'b'")
+	if got := f.reachable(old); got != "c" {
 		t.Errorf("%q are reachable; want c", got)
 	}
 }
@@ -218,15 +221,13 @@ func TestMergeWaitsForTheUpgradeOfItsSourcesEvents(t *testing.T) {
 // The first release of format 16 stored all rows of persons before those of addresses, and could be killed between them.
 func TestHalfConvertedRefusalsAreCompleted(t *testing.T) {
 	const history = "post unsubscribe a; move a b; UPSERT CONTACT 'd' SET email = 'c@x.example', ok = FALSE"
-	f := newUpgrading(t)
-	f.create("whole", history)
-	f.create("half", history)
-	f.finalize()
-	f.begin("whole")()
-	f.awaitUpgrade("whole")
+	f := newUpgrading(t, "15-refusals-special")
+	wholeName, halfName := f.basesAfter(1, history)
+	f.begin(wholeName)()
+	f.awaitUpgrade(wholeName)
 
-	release := f.begin("half")
-	whole, half := f.schemaOf("whole"), f.schemaOf("half")
+	release := f.begin(halfName)
+	whole, half := f.schemaOf(wholeName), f.schemaOf(halfName)
 	var persons tables.Change
 	for key, choices := range f.node.Tables(whole).Table(whole.Refusals("mail")).AllChoices() {
 		if choices.OfPerson {
@@ -236,18 +237,17 @@ func TestHalfConvertedRefusalsAreCompleted(t *testing.T) {
 	_, err := f.node.ChangeRows(f.Context(), half.Base, half.Refusals("mail"), &persons)
 	f.check(err)
 	release()
-	f.awaitUpgrade("half")
-	if got := f.reachable("half"); got != "" {
+	f.awaitUpgrade(halfName)
+	if got := f.reachable(halfName); got != "" {
 		t.Errorf("%q are reachable; want nobody", got)
 	}
 }
 
 func TestChannelAfterTheUpgradeKnowsEarlierBounces(t *testing.T) {
-	f := newUpgrading(t)
-	f.create("old", "post bounce a b; move b corrected; UNSUBSCRIBE CONTACT 'c' FROM mail REASON 'bounced'")
-	f.finalize()
-	f.begin("old")()
-	if got := f.play("old", "CREATE CHANNEL offers ADDRESS email CONSENT (ok); SELECT id FROM contacts WHERE NOT REACHABLE BY offers"); strings.TrimSpace(got) != "a" {
+	f := newUpgrading(t, "15-refusals-special")
+	old, _ := f.basesAfter(2, "post bounce a b; move b corrected; UNSUBSCRIBE CONTACT 'c' FROM mail REASON 'bounced'")
+	f.begin(old)()
+	if got := f.play(old, "CREATE CHANNEL offers ADDRESS email CONSENT (ok); SELECT id FROM contacts WHERE NOT REACHABLE BY offers"); strings.TrimSpace(got) != "a" {
 		t.Errorf("the new channel does not reach %q; want a", got)
 	}
 }
@@ -255,7 +255,7 @@ func TestChannelAfterTheUpgradeKnowsEarlierBounces(t *testing.T) {
 // The old table has neither the address of an event, nor a SUBSCRIBE that a bounce has followed.
 func TestKnownIssueUpgradeBlocksAMovedSubscriber(t *testing.T) {
 	testseed.SkipIfQuick(t)
-	_, after := newUpgrading(t).outcomes([]upgradeCase{
+	_, after := newUpgrading(t, "15-refusals-of-moved-subscribers").outcomes([]upgradeCase{
 		{before: "post unsubscribe a b; SUBSCRIBE CONTACT 'a' TO mail; move a new; move b other"},
 		{before: "post unsubscribe a; SUBSCRIBE CONTACT 'a' TO mail; post bounce a; move a new"},
 	})

@@ -55,22 +55,26 @@ func TestDroppedTokenOfTheFileStaysDropped(t *testing.T) {
 			f.offerAdminToken(leaked, false)
 			f.offerAdminToken(auth.NewToken(), true)
 		})
-		t.Run(name+" by the previous release", func(t *testing.T) {
-			f := newRestoring(t)
-			f.startAtFormat(17)
-			leaked := auth.NewToken()
-			f.restoreFolder(history(f, func() { f.offerAdminToken(leaked, true) }))
-			f.offerAdminToken(leaked, false)
-			f.finalize()
-			f.offerAdminToken(leaked, false)
+	}
+}
+
+// Each server has gone through a history of TestDroppedTokenOfTheFileStaysDropped under data format 17. All but created
+// were also restored under it.
+func TestDroppedTokenOfTheFileStaysDroppedAfterAnUpgrade(t *testing.T) {
+	for _, history := range []string{"dropped", "created", "successor-dropped"} {
+		t.Run(history, func(t *testing.T) {
+			f, notes := newUpgraded(t, "17-admin-"+history+"-after-the-backup")
+			if history != "created" {
+				f.offerAdminToken(notes["token"], false)
+			}
+			f.restoreFolder(notes["backup"])
+			f.offerAdminToken(notes["token"], false)
 		})
 	}
 }
 
+// The server has only a token with the role read.
 func TestUpgradedServerWithoutLoginTakesTheTokenOfTheFile(t *testing.T) {
-	f := newRestoring(t)
-	f.startAtFormat(17)
-	f.do("CREATE TOKEN reader ROLES read ON *")
-	f.finalize()
+	f, _ := newUpgraded(t, "17-reader-token")
 	f.offerAdminToken(auth.NewToken(), true)
 }

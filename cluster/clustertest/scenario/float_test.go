@@ -3,8 +3,6 @@ package scenario_test
 import (
 	"strings"
 	"testing"
-
-	"github.com/musterdb/muster/cluster/node"
 )
 
 func TestADecimalFindsItsFloat(t *testing.T) {
@@ -38,23 +36,17 @@ func TestADecimalFindsItsFloat(t *testing.T) {
 	f.shows("active | 1 | 0 |")
 }
 
+// The contact before has the FLOAT price 1.99, and is not in priced (price = 1.99). The trigger t is on adult, which is one of:
+//
+//   - condition: price = 1.99
+//   - segment: IN SEGMENT priced
+//   - boundary: price > 1.5 AND POPULATION(max, CASE WHEN price = 1.99 THEN 1 ELSE 0 END) = 1
 func TestTheUpgradeCorrectsSegmentsAndSendsNothing(t *testing.T) {
 	t.Parallel()
-	for name, condition := range map[string]string{
-		"its own condition": "price = 1.99",
-		"another segment":   "IN SEGMENT priced",
-		"a boundary":        "price > 1.5 AND POPULATION(max, CASE WHEN price = 1.99 THEN 1 ELSE 0 END) = 1",
-	} {
+	for _, name := range []string{"condition", "segment", "boundary"} {
 		t.Run(name, func(t *testing.T) {
-			f := newClockedAtVersion6(t)
-			f.do("CREATE ATTRIBUTE price FLOAT; CREATE SEGMENT priced AS price = 1.99; CREATE OR REPLACE LIVE SEGMENT adult AS " + condition)
-			f.do("CREATE TRIGGER t" + f.post + "; UPSERT CONTACT 'before' SET price = 1.99")
-			if got := f.do("SHOW SEGMENTS OF CONTACT 'before'"); strings.Contains(got, "priced") {
-				t.Errorf("before the upgrade is final, nodes of the older release would disagree with %s", got)
-			}
-			if _, err := f.node.Operate(t.Context(), node.Operation{Op: "finalize"}); err != nil {
-				t.Fatal(err)
-			}
+			f := newClocked(t)
+			f.upgrade("10-float-in-" + name)
 			f.answers("SHOW SEGMENTS OF CONTACT 'before'", "priced", "adult")
 			f.answers("SELECT id FROM contacts WHERE ENTERED SEGMENT adult WITHIN 1d", "before")
 			f.do("UPSERT CONTACT 'after' SET price = 1.99")

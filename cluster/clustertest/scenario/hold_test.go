@@ -112,33 +112,26 @@ func TestStopsOutlastAFreeze(t *testing.T) {
 	}
 }
 
+// The base was frozen after createSenders and stopSenders.
 func TestFreezeFromBeforeTheUpgradeThaws(t *testing.T) {
-	f := newRestoringAtVersion11(t)
-	f.createSenders()
-	f.do(stopSenders + "; ALTER BASE shop WITH (frozen = true)")
-	f.refuses("PAUSE CAMPAIGN running", "frozen")
-	f.finalize()
+	f, _ := newUpgraded(t, "15-frozen-senders")
 	f.says("SHOW CAMPAIGNS", "frozen")
 	f.do("ALTER BASE shop WITH (frozen = false)")
 	f.hasOnlyStoppedSenders()
 }
 
+// The base was frozen and backed up, and a campaign to a and b has become due since. The address of a is +48 600 100 200, and
+// +48600100200 has unsubscribed. Only the upgrade matches the two.
 func TestMailWaitsForTheUpgradeOfRefusals(t *testing.T) {
 	for _, ending := range []string{"thaw", "move"} {
 		t.Run(ending, func(t *testing.T) {
 			testseed.SkipIfQuick(t)
-			f := newRestoringAtVersion11(t)
-			f.do("UNSUBSCRIBE ADDRESS '+48600100200' FROM mail; UPSERT CONTACT 'a' SET email = '+48 600 100 200'") // only the upgrade matches them
-			f.do("CREATE CAMPAIGN w FOR TRUE WITH (channel = mail, at = now() + 1h); SEND CAMPAIGN w")
-			f.do("ALTER BASE shop WITH (frozen = true)")
-			f.backUpBase("shop")
-			f.pass(2 * time.Hour)
+			f, _ := newUpgraded(t, "15-frozen-campaign")
 			if ending == "thaw" {
-				f.finalize()
 				f.do("ALTER BASE shop WITH (frozen = false)")
 			} else {
 				f.cfg.Dir = t.TempDir()
-				f.finalize()
+				f.restart()
 				f.resume(f.restore(node.OnlineRestore{Replace: true}))
 			}
 			const oneSentOneHeldBack = "done | 1 | 2 | 0 | 0 | 1 | 1 |"

@@ -2,8 +2,6 @@ package scenario_test
 
 import (
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -157,25 +155,14 @@ func TestLookupKeyTakesTheTypeOfItsFirstProperty(t *testing.T) {
 	}
 }
 
+// The look-up product has fourKeys and no declared type of its key. The INT of buy points to it, and the live segment waiting reads it.
 func TestLookupKeyKeepsTheTypeOfItsRelease(t *testing.T) {
 	for format, want := range map[int]string{13: asTexts, 14: asIntegers, 15: asIntegers} {
 		t.Run(fmt.Sprint("format ", format), func(t *testing.T) {
-			f := &restoring{newMailing(t), t.TempDir()}
-			f.cfg.Dir = t.TempDir()
-			f.cfg.ManualFinalize = true
-			f.check(os.WriteFile(filepath.Join(f.cfg.Dir, "muster.json"), fmt.Appendf(nil, `{"product": "muster", "format": %d}`, format), 0o600))
-			f.restart()
-			f.do("CREATE BASE shop; TRACK buy FOR 'a' (sku = 9); CREATE LOOKUP product (stock INT) KEY sku; " + fourKeys)
-			f.do("CREATE LIVE SEGMENT waiting AS DID buy[product.stock = 0]")
-			f.refuses("CREATE LOOKUP other (sku INT, n INT) KEY sku", "needs version 12")
-			converse(t, f.s, allKeys+want)
-			if sch, _ := f.node.Schema("shop"); sch.Tables[0].KeyKind != schema.KindNull {
-				t.Error("the catalog has a field that the older release cannot read")
-			}
-			old := f.backUpBase("")
-			f.cfg.ManualFinalize = false
+			f, notes := newUpgraded(t, fmt.Sprint(format, "-lookup-key"))
+			old := notes["backup"]
 			for _, step := range []func(){
-				f.restart,
+				func() {},
 				f.restart,
 				func() { f.respread(1) },
 				func() { f.restore(node.OnlineRestore{Backup: old, Replace: true}) },
@@ -188,20 +175,11 @@ func TestLookupKeyKeepsTheTypeOfItsRelease(t *testing.T) {
 	}
 }
 
-func TestAnIntFindsDecimalsOnceTheUpgradeIsFinal(t *testing.T) {
-	f := newRestoringAtVersion11(t)
-	f.do("CREATE LOOKUP product (stock INT) KEY sku; UPSERT LOOKUP product '1.0' (stock = 5); UPSERT LOOKUP product '2' (stock = 5)")
-	f.do("TRACK buy FOR 'a' (sku = 1); TRACK buy FOR 'b' (sku = 2)")
-	conditions := []string{
-		"DID buy[product.stock = 5]", "sum(buy.product.stock) = 5", "sum(buy.product.stock * 2) = 10", "mode(buy.product.stock) = 5",
-		"last(buy).product.stock = 5", "values(buy.product.stock) HAS '5'", "product[last(buy).sku].stock = 5",
-	}
-	for i, condition := range conditions {
-		f.do(fmt.Sprintf("CREATE LIVE SEGMENT s%d AS %s", i, condition))
-		converse(t, f.s, fmt.Sprintf("COUNT IN SEGMENT s%d => 1", i))
-	}
-	f.finalize()
-	for i := range conditions {
+// The look-up product has the keys 1.0 and 2, and the contacts a and b have bought the INTs 1 and 2. Each of seven live segments reads
+// the stock in another way, and has only b.
+func TestAnIntFindsDecimalsAfterTheUpgrade(t *testing.T) {
+	f, _ := newUpgraded(t, "15-decimal-keys")
+	for i := range 7 {
 		converse(t, f.s, fmt.Sprintf("COUNT IN SEGMENT s%d => 2", i))
 	}
 }

@@ -16,27 +16,18 @@ func (f *restoring) awaitDefinition(part string) {
 	}
 }
 
+// The flow t on open has two steps, and records them as sent, which has no property step.
 func TestAnOlderFlowRecordsItsSteps(t *testing.T) {
-	f := newRestoringAtVersion11(t)
-	f.do("CREATE EVENT sent (trigger TEXT); CREATE TRIGGER t ON EVENT open WITH (channel = mail, record = sent) THEN AFTER 0s")
-	f.finalize()
+	f, _ := newUpgraded(t, "15-flow")
 	f.awaitDefinition("step INT")
 	f.do("TRACK open FOR 'a'")
 	f.hasSent("a1", "a2")
 }
 
+// The mail of the campaign c to a waits for a day.
 func TestAMergedRecipientOfAnOlderPlanKeepsItsKey(t *testing.T) {
-	f := newRestoringAtVersion11(t)
-	f.do("CREATE CAMPAIGN c FOR id = 'a' WITH (channel = mail, at = now() + 1d); SEND CAMPAIGN c")
-	var waiting string
-	isWaiting := func() bool {
-		waiting = f.do(`SHOW HELD OF TRIGGER "campaign c"`)
-		return strings.Contains(waiting, "waiting")
-	}
-	if !fixture.Eventually(isWaiting) {
-		t.Fatal("no mail waits")
-	}
-	f.finalize()
+	f, notes := newUpgraded(t, "15-waiting-campaign")
+	waiting := notes["held"]
 	f.awaitDefinition("planned_for")
 	f.do("MERGE CONTACT 'a' INTO 'u'; ALTER CAMPAIGN c UNSET (at)")
 	f.pass(time.Hour)
@@ -47,15 +38,11 @@ func TestAMergedRecipientOfAnOlderPlanKeepsItsKey(t *testing.T) {
 	}
 }
 
+// A flow on the segment readers has sent both its steps to a. The contact visitor has entered too, and had no address.
 func TestAMergeRepeatsNoFlowThatEndedBeforeTheUpgrade(t *testing.T) {
-	for _, options := range []string{"channel = mail", "channel = mail, record = sent"} {
-		t.Run(options, func(t *testing.T) {
-			f := newRestoringAtVersion11(t)
-			f.do("CREATE EVENT sent (trigger TEXT, step INT); CREATE LIVE SEGMENT readers AS DID open")
-			f.do("CREATE TRIGGER t ON SEGMENT readers ENTERED WITH (" + options + ") THEN AFTER 0s; TRACK open FOR 'a'; TRACK open FOR 'visitor'")
-			f.shows("active | 2 | 0 |")
-			f.shows("address 1")
-			f.finalize()
+	for _, name := range []string{"15-finished-flow", "15-finished-flow-with-record"} {
+		t.Run(name, func(t *testing.T) {
+			f, _ := newUpgraded(t, name)
 			f.do("UPSERT CONTACT 'visitor' SET email = 'v@x.example', ok = TRUE; MERGE CONTACT 'visitor' INTO 'v'")
 			f.shows("active | 4 | 0 |")
 			f.do("MERGE CONTACT 'a' INTO 'u'")

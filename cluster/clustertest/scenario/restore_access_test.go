@@ -5,14 +5,12 @@ import (
 	"testing"
 )
 
+// After its backup the server has dropped the token leaked, replaced the token renewed, rotated the key of a source, and changed the
+// password of maria.
 func TestRevocationsFromBeforeTheUpgradeOutlastARestore(t *testing.T) {
-	f := newRestoringAtVersion11(t)
-	f.do("CREATE TOKEN leaked ROLES read ON shop; CREATE TOKEN renewed ROLES read ON shop; CREATE SOURCE site TRACKING")
-	f.do("CREATE USER maria PASSWORD 'the old password' ROLES read ON shop")
-	id := f.backUpBase("")
-	f.do("DROP TOKEN leaked; DROP TOKEN renewed; CREATE TOKEN renewed ROLES read ON shop; ROTATE KEY OF SOURCE site OVERLAP 0s")
-	f.do("ALTER USER maria PASSWORD 'the new password'")
-	f.finalize()
+	f, notes := newUpgraded(t, "15-revocations")
+	id := notes["backup"]
+	f.backUpBase("") // the server learns where the store is now
 	f.do("ALTER USER maria WITH (rate = 5)")
 	maria, site := f.node.Catalog().Principal("maria"), f.node.Catalog().AllSources()[0]
 	f.restoreFolder(id)

@@ -49,13 +49,11 @@ func TestRollbackKeepsNoesThatNoChannelSawAsAYes(t *testing.T) {
 	f.warns(f.restore(node.OnlineRestore{Replace: true}), `written as true after the backup (1, beginning with ["nulled"])`)
 }
 
+// After the backup, the consent of a has become false.
 func TestRollbackKeepsAWithdrawalFromBeforeTheUpgrade(t *testing.T) {
 	testseed.SkipIfQuick(t)
-	f := newRestoringAtVersion11(t)
-	id := f.backUpBase("")
-	f.do("UPSERT CONTACT 'a' SET ok = FALSE")
-	f.finalize()
-	waysBack["rollback"](f, id)
+	f, notes := newUpgraded(t, "15-withdrawal")
+	waysBack["rollback"](f, notes["backup"])
 	f.reaches("b")
 }
 

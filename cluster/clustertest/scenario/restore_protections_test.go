@@ -15,28 +15,6 @@ import (
 	"github.com/musterdb/muster/storage/testseed"
 )
 
-// startAtFormat replaces the server by an empty one that keeps an older data format.
-func (f *restoring) startAtFormat(format int) {
-	f.cfg.Dir = f.TempDir()
-	f.cfg.ManualFinalize = true
-	f.check(os.WriteFile(filepath.Join(f.cfg.Dir, "muster.json"), fmt.Appendf(nil, `{"product": "muster", "format": %d}`, format), 0o600))
-	f.restart()
-}
-
-func newRestoringAtVersion11(t *testing.T) *restoring {
-	f := newRestoring(t)
-	f.startAtFormat(15)
-	f.do("CREATE BASE shop WITH (spread = 1); CREATE EVENT open (message TEXT)")
-	f.do("UPSERT CONTACT 'a' SET email = 'a@x.example', ok = TRUE; UPSERT CONTACT 'b' SET email = 'b@x.example', ok = TRUE")
-	f.do("CREATE CHANNEL mail ADDRESS email CONSENT (ok)" + f.to)
-	return f
-}
-
-func (f *restoring) finalize() {
-	f.cfg.ManualFinalize = false
-	f.restart()
-}
-
 func (f *restoring) resume(done node.RestoredBase) {
 	for _, statement := range done.Resume {
 		f.do(statement)
@@ -143,15 +121,14 @@ func TestNoRestoreUndoesAProtection(t *testing.T) {
 	}
 }
 
+// After the backup, a has unsubscribed and email has become PERSONAL.
 func TestProtectionsFromBeforeTheUpgradeOutlastARestore(t *testing.T) {
 	testseed.SkipIfQuick(t)
 	for name, goBack := range waysBack {
 		t.Run(name, func(t *testing.T) {
-			f := newRestoringAtVersion11(t)
-			id := f.backUpBase("")
-			f.do("UNSUBSCRIBE CONTACT 'a' FROM mail; ALTER ATTRIBUTE email PERSONAL")
-			f.refusesRestore(node.OnlineRestore{Replace: true}, "later change of the attribute email")
-			f.finalize()
+			f, notes := newUpgraded(t, "15-protections")
+			id := notes["backup"]
+			f.backUpBase("")                                        // the server learns where the store is now
 			f.do("UNSUBSCRIBE ADDRESS 'other@x.example' FROM mail") // it waits for the store
 			goBack(f, id)
 			f.reaches("b")
@@ -228,12 +205,10 @@ func TestTenantsOfOneTemplateShareNoKey(t *testing.T) {
 	f.awaitDistinctKeys(6)
 }
 
+// The base one is a restored copy of shop. Both have the campaign hello for b.
 func TestCopyFromBeforeTheUpgradeGetsKeysOfItsOwn(t *testing.T) {
 	testseed.SkipIfQuick(t)
-	f := newRestoringAtVersion11(t)
-	f.do("CREATE CAMPAIGN hello FOR id = 'b' WITH (channel = mail)")
-	f.restore(node.OnlineRestore{Backup: f.backUpBase("shop"), As: "one"})
-	f.finalize()
+	f, _ := newUpgraded(t, "15-copy")
 	f.do("SEND CAMPAIGN hello")
 	mustAsk(t, f.s, "one", "SEND CAMPAIGN hello")
 	f.awaitDistinctKeys(2)
@@ -359,13 +334,11 @@ func TestChannelThatComesBackHasTheRefusalsOfAllChannels(t *testing.T) {
 	f.answers("SELECT id FROM contacts WHERE REACHABLE BY news ORDER BY id", "a", "twin")
 }
 
+// A trigger records its mails as mailed. The segment active is DID ANY EVENT, and idle is NOT IN SEGMENT active.
 func TestRestoreOfAnOlderBackupNamesWhatAnyEventChanges(t *testing.T) {
 	testseed.SkipIfQuick(t)
-	f := newRestoringAtVersion11(t)
-	f.do("CREATE EVENT mailed; CREATE LIVE SEGMENT fine AS ok; CREATE SEGMENT active AS DID ANY EVENT; CREATE SEGMENT idle AS NOT IN SEGMENT active")
-	f.do("CREATE TRIGGER hello ON SEGMENT fine ENTERED" + f.to + " WITH (record = mailed)")
-	older := f.backUpBase("")
-	f.finalize()
+	f, notes := newUpgraded(t, "15-any-event")
+	older := notes["backup"]
 	for backup, want := range map[string]bool{older: true, f.backUpBase(""): false} {
 		warnings := strings.Join(f.restore(node.OnlineRestore{Backup: backup, As: fmt.Sprint("copy_", want)}).Warnings, "\n")
 		if strings.Contains(warnings, "passive events of mailed") != want || strings.Contains(warnings, ": active, idle") != want {

@@ -353,18 +353,3 @@ func TestAlterAndTestUnderRolesAndMasks(t *testing.T) {
 	mustDo(t, s, "ALTER TRIGGER plain POST 'https://example.test/other'")
 	mustDo(t, s, "ALTER TRIGGER plain POST 'https://other.test/' ADD (headers = ('a' = 'mine'))")
 }
-
-func TestNewFormsOfTriggersWaitForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	f := newClockedAtVersion6(t)
-	create := "CREATE OR REPLACE TRIGGER t" + f.entered
-	f.do(create + " WITH (after = 1d)")
-	for _, statement := range []string{
-		"ALTER TRIGGER t SET (batch = 1)", create + " WITH (dry_run)", create + " WITH (method = 'PUT')", create + " WITH (hours = 'Mon')",
-		create + " WITH (cap = age PER 1d)", create + " WITH (fields = (sha256(id) AS hash))", "CREATE SEGMENT s AS md5(id) = 'x'",
-	} {
-		f.refuses(statement, "version 8")
-	}
-	f.warns(create, "no longer has after = 1d; what waited may go out now")
-	f.answers("TEST TRIGGER t", "accepted")
-}

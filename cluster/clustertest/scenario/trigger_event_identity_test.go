@@ -3,8 +3,6 @@ package scenario_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -237,23 +235,11 @@ func TestSkippedMailsCountOnlyAfterARestore(t *testing.T) {
 	f.gets(1, `b:event{"hour":2}`)
 }
 
+// Seven events of planned wait for the trigger t: one of corrected with the id w1, one of visitor, two equal ones of twins, and three of a.
+// The one of a with the hour 11 was deleted since, and hour has become a FLOAT.
 func TestWaitingEventsGetSerialsAtTheUpgrade(t *testing.T) {
 	f := newMailing(t)
-	f.cfg.Dir = t.TempDir()
-	f.cfg.ManualFinalize = true
-	if err := os.WriteFile(filepath.Join(f.cfg.Dir, "muster.json"), []byte(`{"product": "muster", "format": 12}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	f.restart()
-	f.do("CREATE BASE shop WITH (spread = 4); CREATE EVENT planned (campaign TEXT, hour INT) ID event_id")
-	f.do("CREATE TRIGGER t ON EVENT planned AFTER 1h" + f.to + "; TRACK planned FOR 'corrected' ID 'w1' (campaign = 'old'); TRACK planned FOR 'visitor'")
-	f.do("TRACK planned FOR 'twins'; TRACK planned FOR 'twins'; TRACK planned FOR 'a' (hour = 11); TRACK planned FOR 'a' (hour = 12); TRACK planned FOR 'a' (hour = 13)")
-	f.do("DELETE FROM planned WHERE hour = 11; ALTER EVENT planned hour TYPE FLOAT")
-	f.awaitWaiting(7)
-	keys := f.waitingKeys("t")
-
-	f.cfg.ManualFinalize = false
-	f.restart()
+	keys := strings.Fields(f.upgrade("12-waiting-events").Notes["keys"])
 	f.do("TRACK planned FOR 'new'")
 	f.counts(tally{fired: 8, waiting: 8})
 	if now := f.waitingKeys("t"); slices.ContainsFunc(keys, func(key string) bool { return !slices.Contains(now, key) }) {

@@ -476,15 +476,6 @@ func TestAttemptThatMayHaveArrivedIsRecorded(t *testing.T) {
 	f.answers("SELECT contact FROM sent ORDER BY contact", "heir", "retried", "retried", "unmet")
 }
 
-func TestEventTriggersWaitForTheUpgrade(t *testing.T) {
-	t.Parallel()
-	f := newClockedAtVersion6(t)
-	f.do("CREATE EVENT sent (message TEXT)")
-	f.refuses("CREATE TRIGGER t"+strings.Replace(f.post, "SEGMENT adult", "EVENT sent", 1), "version 8")
-	f.refuses("CREATE TRIGGER t"+f.entered+" WITH (record = sent)", "version 8")
-	f.refuses("CREATE TRIGGER t"+f.entered+" WITH (cap = 1 PER 1d OF sent)", "version 8")
-}
-
 func TestDefinitionsSayWhatCannotBeMadeAgain(t *testing.T) {
 	f := newMailing(t)
 	since := "brief SINCE '" + calendar.FormatTimestamp(f.now.Load()) + "'"

@@ -3,14 +3,12 @@ package scenario_test
 import (
 	"bytes"
 	"log/slog"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -164,44 +162,12 @@ func TestFirstStartOfACopyLogsHowToResume(t *testing.T) {
 	}
 }
 
-// newClockedAtVersion6 is newClocked in a cluster whose upgrade from the release before is not final.
-func newClockedAtVersion6(t *testing.T) *clocked {
-	f := newClocked(t)
-	f.cfg.Dir = t.TempDir()
-	f.cfg.ManualFinalize = true
-	if err := os.WriteFile(filepath.Join(f.cfg.Dir, "muster.json"), []byte(`{"product": "muster", "format": 10}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	f.restart()
-	f.do("CREATE BASE shop WITH (spread = 4); CREATE ATTRIBUTE age INT; CREATE LIVE SEGMENT adult AS age >= 18")
-	return f
-}
-
-func TestRefusedSkipKeepsWhatIsParked(t *testing.T) {
-	t.Parallel()
-	f := newClockedAtVersion6(t)
-	f.reject.Store(true)
-	f.do("CREATE TRIGGER t" + f.entered + " WITH (retry = 1ms)")
-	f.set(20, "parked")
-	f.shows("| 0 | 1 |")
-	f.refuses("RESUME TRIGGER t FROM NOW SKIP BEFORE now()", "needs version 7")
-	if parked := f.node.Catalog().AllTriggers()[0].Parked; len(parked) != 1 {
-		t.Errorf("%d transitions are parked after the refusal; want the 1 from before", len(parked))
-	}
-}
-
+// The trigger t is on the segment of withCarts, and has sent the entry of the contact before.
 func TestKeysOutlastTheUpgrade(t *testing.T) {
 	t.Parallel()
-	f := newClockedAtVersion6(t)
-	f.do("CREATE TRIGGER t" + f.withCarts() + "; TRACK cart FOR 'before'")
-	start := f.node.Catalog().AllTriggers()[0].Position
-	f.pass(2 * time.Hour)
-	f.gets(1, "before:entered")
-	first := f.takeKeys()
-
-	if _, err := f.node.Operate(t.Context(), node.Operation{Op: "finalize"}); err != nil {
-		t.Fatal(err)
-	}
+	f := newClocked(t)
+	notes := f.upgrade("10-sent-transition").Notes
+	start, first := notes["start"], []string{notes["key"]}
 	// The node tells the shards of the new version at its next refresh.
 	sch, _ := f.node.Schema("shop")
 	if err := f.node.RefreshLive(t.Context(), sch); err != nil {

@@ -39,15 +39,3 @@ func TestAResumedSendDoesNotSeeItsMails(t *testing.T) {
 	f.do("UPSERT CONTACT 'a' SET n = 3; " + send)
 	f.answers("SELECT contact FROM offer ORDER BY 1", "a", "b")
 }
-
-func TestSendsAndNamedValuesWaitForTheirVersion(t *testing.T) {
-	t.Parallel()
-	f := newClockedAtVersion6(t)
-	f.do("CREATE LOOKUP level (title TEXT) KEY code; CREATE EVENT planned ID event_id")
-	for _, text := range []string{
-		"TRACK planned FOR contacts WHERE TRUE ID 'w'", "CREATE ATTRIBUTE v AS age", "CREATE SEGMENT s AS level[age].title = 'x'",
-		"CREATE TRIGGER t" + f.entered + " WITH (fields = (level[age].title))",
-	} {
-		f.refuses(text, "version 8")
-	}
-}

@@ -31,6 +31,8 @@ type triggered struct {
 	reject atomic.Bool
 	busy   atomic.Pointer[func(contact string) bool] // asked about the first contact of a request; true answers 503
 
+	receiver *fixture.Receiver
+
 	mu       sync.Mutex
 	received []string
 	from     string   // of the last request
@@ -41,8 +43,8 @@ func newTriggered(t *testing.T) *triggered { return newTriggeredWithClock(t, nil
 
 func newTriggeredWithClock(t *testing.T, clock func() int64) *triggered {
 	f := &triggered{T: t}
-	receiver := fixture.NewReceiver(t, f.ServeHTTP)
-	f.cfg, f.post = node.Config{Dir: t.TempDir(), TriggerGuard: receiver.Guard, Clock: clock}, " ON SEGMENT adult POST '"+receiver.URL+"/token'"
+	f.receiver = fixture.NewReceiver(t, f.ServeHTTP)
+	f.cfg, f.post = node.Config{Dir: t.TempDir(), TriggerGuard: f.receiver.Guard, Clock: clock}, " ON SEGMENT adult POST '"+f.receiver.URL+"/token'"
 	f.open()
 	t.Cleanup(f.close)
 	f.do("CREATE BASE shop WITH (spread = 4); UPSERT CONTACT 'old' SET age = 70, score = 1; CREATE LIVE SEGMENT adult AS age >= 18")
