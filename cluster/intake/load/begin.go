@@ -101,7 +101,7 @@ func (l *loader) findInterrupted(ctx context.Context) error {
 			return nil
 		}
 		l.lastContent = was.Content
-		return l.refuseTraced(ctx, was)
+		return l.refuseTraced(ctx)
 	}
 	l.cutOff = was
 	if l.hasEvents && !l.restarts {
@@ -155,9 +155,11 @@ func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
 		}
 		return nil
 	}
-	if l.cutOff != nil { // reset the stale record, so that no later run resumes it
-		_, key, _ := strings.Cut(l.cutOff.Key, "/") // the server puts the base's id before a key
-		if _, err := l.openFromStart(ctx, key); err != nil {
+	if err := l.forgetTraced(ctx); err != nil {
+		return err
+	}
+	if l.cutOff != nil { // its checkpoint is stale
+		if err := l.resetRecord(ctx, l.cutOff); err != nil {
 			return err
 		}
 		l.afterCutOff = true
@@ -177,6 +179,13 @@ func (l *loader) begin(ctx context.Context, sch *schema.Schema) (err error) {
 		return err
 	}
 	return l.beginComparison(ctx, sch, nil)
+}
+
+// resetRecord keeps later runs from resuming an interrupted load.
+func (l *loader) resetRecord(ctx context.Context, load *client.Load) error {
+	_, key, _ := strings.Cut(load.Key, "/") // the server puts the base's id before a key
+	_, err := l.openFromStart(ctx, key)
+	return err
 }
 
 // openFromStart begins a load from its first block, whatever is recorded under its key. A dry run records nothing.

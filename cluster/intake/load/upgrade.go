@@ -19,12 +19,8 @@ import (
 // Releases with data formats 7 and 8 recorded event loads under a different key, with a trace and different block hashes. Such a load
 // cannot resume. Beginning it again could store rows twice, because a comparison does not find all of them again.
 
-// refuseTraced fails if the statement has such a load that was interrupted, and whose checkpoint still holds. own is the statement's
-// record in today's format. Once that is done, a run with AGAIN has settled the matter.
-func (l *loader) refuseTraced(ctx context.Context, own *client.Load) (err error) {
-	if own.Done {
-		return nil
-	}
+// refuseTraced fails if the statement has such a load that was interrupted, and whose checkpoint still holds.
+func (l *loader) refuseTraced(ctx context.Context) (err error) {
 	l.cutOff, err = l.findTraced(ctx)
 	if err != nil || l.cutOff == nil {
 		return err
@@ -35,6 +31,18 @@ func (l *loader) refuseTraced(ctx context.Context, own *client.Load) (err error)
 	}
 	return diag.New(diag.Conflict, diag.Span{}, "this COPY was interrupted under data format 7 or 8, and cannot resume: some rows from row %d on may be stored; nothing was changed", l.cutOff.Rows+1).
 		WithHint("load only the missing rows, or delete what it has stored and run it with AGAIN")
+}
+
+// forgetTraced ends that refusal: a run with AGAIN has settled the matter.
+func (l *loader) forgetTraced(ctx context.Context) error {
+	if !l.Stmt.Again || !l.hasEvents {
+		return nil
+	}
+	was, err := l.findTraced(ctx)
+	if err != nil || was == nil {
+		return err
+	}
+	return l.resetRecord(ctx, was)
 }
 
 // findTraced returns this statement's interrupted load in the old format, or nil.
