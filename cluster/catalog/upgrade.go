@@ -66,7 +66,7 @@ var clusterVersions = []clusterVersion{
 		version: 9, format: 13, release: "181b974f",
 		changes: "a DECIMAL that is compared with a FLOAT is the nearest FLOAT: the first correction of live segments",
 		code: []string{
-			"cluster/catalog/upgrade_rules.go", "cluster/live/upgrade_correction.go", "cluster/node/upgrade_live.go", "query/bind/float.go",
+			"cluster/catalog/upgrade_rules.go", "cluster/live/upgrade_correction.go", "cluster/node/upgrade_live.go", "query/bind/upgrade.go",
 		},
 	},
 	{
@@ -92,13 +92,13 @@ var clusterVersions = []clusterVersion{
 		code: []string{
 			"cluster/catalog/upgrade_state.go", "cluster/catalog/frozen.go", "cluster/catalog/tenant.go", "cluster/live/upgrade_correction.go",
 			"cluster/marketing/campaign/upgrade.go", "cluster/marketing/consent/upgrade.go", "cluster/marketing/consent/upgrade_history.go",
-			"cluster/marketing/consent/upgrade_lifted.go", "cluster/node/internal/delivery/upgrade_flows.go", "query/bind/lookupkey.go",
+			"cluster/marketing/consent/upgrade_lifted.go", "cluster/node/internal/delivery/upgrade_flows.go", "query/bind/upgrade.go",
 		},
 	},
 	{
 		version: 13, format: 17, release: "0.2.0",
 		changes: "11 and 11.0 find each other as keys; aggregates do not round quotients; stores of backups get changes of access",
-		code:    []string{"cluster/catalog/upgrade_state.go", "cluster/live/upgrade_correction.go", "query/bind/quotient.go"},
+		code:    []string{"cluster/catalog/upgrade_state.go", "cluster/live/upgrade_correction.go", "query/bind/upgrade.go", "query/names/upgrade.go"},
 	},
 	{
 		version: 14, format: 18, release: "0.3.0",
@@ -116,7 +116,7 @@ var clusterVersions = []clusterVersion{
 		code: []string{
 			"cluster/catalog/upgrade_texts.go", "cluster/catalog/upgrade_writers.go", "cluster/live/upgrade_correction.go",
 			"cluster/live/upgrade_texts.go", "cluster/node/upgrade_event_ids.go", "cluster/node/upgrade_passive.go",
-			"cluster/node/internal/backups/upgrade_texts.go", "query/bind/anyevent.go", "query/parse/upgrade.go", "query/upgrade/upgrade.go",
+			"cluster/node/internal/backups/upgrade_texts.go", "query/bind/upgrade.go", "query/parse/upgrade.go", "query/upgrade/upgrade.go",
 			"query/upgrade/values.go",
 		},
 	},

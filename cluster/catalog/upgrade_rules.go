@@ -1,7 +1,7 @@
 package catalog
 
 // olderRules has the binder give a stored condition the meaning that it had under an earlier version of the cluster. The binder finds
-// these methods on Tables, and each is described at its interface there. A live segment keeps its old rules until it is corrected, so
+// these methods on Tables, and query/bind/upgrade.go describes them. A live segment keeps its old rules until it is corrected, so
 // they outlast the floor: every replay of its log needs them.
 type olderRules struct {
 	exactBesideFloat  bool
