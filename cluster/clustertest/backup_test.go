@@ -151,7 +151,7 @@ func TestErasedContactsStayErased(t *testing.T) {
 		c.Ask(0, "shop", "UPSERT CONTACT 'returning' SET n = 1")
 		between := c.backUp(1, store)
 		os.Rename(store, store+".away")
-		c.Ask(0, "shop", "DELETE CONTACT 'secret-offline' NOW")
+		c.erase(0, "secret-offline", true)
 		os.Rename(store+".away", store)
 		c.Ask(0, "shop", "DELETE CONTACT 'secret-deleted' NOW")
 		c.Ask(0, "shop", "DELETE CONTACT 'secret-erased' NOW")

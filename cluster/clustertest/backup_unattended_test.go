@@ -11,7 +11,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
@@ -22,19 +21,24 @@ func alarmWith(st node.Status, text string) bool {
 	return slices.ContainsFunc(st.Alarms, func(alarm string) bool { return strings.Contains(alarm, text) })
 }
 
-func wantRefusal(t *testing.T, err error, says string) {
+func wantRefusal(t testing.TB, err error, says string) {
 	t.Helper()
 	if err == nil || !strings.Contains(err.Error(), says) {
 		t.Errorf("got %v, want an error with %q", err, says)
 	}
 }
 
-// erase checks whether an erasure is answered with a warning, and leaves an alarm.
-func (c *Cluster) erase(through int, id string, warned bool) {
+// erase checks whether an erasure fails for missing a store, and leaves an alarm.
+func (c *Cluster) erase(through int, id string, missesStore bool) {
 	c.t.Helper()
-	stats, err := c.Service(through).Local().Query(c.t.Context(), api.Request{Base: "shop", Text: "DELETE CONTACT '" + id + "' NOW"}, new(lines))
-	if st := c.Node(through).Status(); err != nil || warned != (len(stats.Warnings) > 0) || warned != alarmWith(st, "erasures have not reached") {
-		c.t.Fatalf("erasing %s gave %v, the warnings %v and the alarms %q", id, err, stats.Warnings, st.Alarms)
+	_, err := c.Try(through, "shop", "DELETE CONTACT '"+id+"' NOW")
+	if missesStore {
+		wantRefusal(c.t, err, "has not reached every store")
+	} else {
+		c.must(err)
+	}
+	if st := c.Node(through).Status(); missesStore != alarmWith(st, "erasures have not reached") {
+		c.t.Fatalf("erasing %s gave the alarms %q", id, st.Alarms)
 	}
 }
 
