@@ -111,6 +111,7 @@ func TestAnOlderBackupIsMigratedInARestoredCluster(t *testing.T) {
 		c.KillAll()
 
 		r := planCluster(t, store, nil, 3)
+		r.opt.Configure = func(_ int, cfg *node.Config) { cfg.ManualFinalize = true } // so only the restore can raise the version
 		for i := range 3 {
 			r.restore(i, r.Dir(i))
 			r.Restart(i)
