@@ -13,7 +13,7 @@ import (
 	_ "github.com/musterdb/muster/storage/testnet"
 )
 
-// smallBase returns a configuration whose data folder has the generated base's attributes and event types, and a few events of each contact.
+// smallBase returns a configuration whose data folder has the generated base's attributes and event types, its contacts, and some events.
 func smallBase(t *testing.T, segments int) Config {
 	if testing.Short() {
 		t.Skip("SKIPPED: -short: runs a benchmark")
@@ -27,8 +27,16 @@ func smallBase(t *testing.T, segments int) Config {
 	if err := s.Run(t.Context(), append([]string{"CREATE BASE " + bench.Base}, base.Declarations()...)...); err != nil {
 		t.Error(err)
 	}
+	contacts := []byte("id,country\n")
+	for i := range base.Contacts {
+		contacts = append(contacts, base.ContactID(i)+",PL\n"...)
+	}
+	if err := s.Send(t.Context(), "contacts", contacts); err != nil {
+		t.Error(err)
+	}
 	for i, event := range base.EventNames() {
-		rows := bench.EventBatch(base, rand.New(rand.NewPCG(1, uint64(i))), 0, base.Contacts, base.Clock.AddDate(0, 0, -3*i))
+		at := base.Clock.AddDate(0, 0, -3*i).Add(-time.Second) // COPY would ask about events at midnight, which look like dates
+		rows := bench.EventBatch(base, rand.New(rand.NewPCG(1, uint64(i))), 0, base.Contacts, at)
 		if err := s.Send(t.Context(), "events/"+event, rows); err != nil {
 			t.Error(err)
 		}
