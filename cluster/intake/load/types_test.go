@@ -50,7 +50,7 @@ c;16.12.2025;17.12.2025;7;7,00;no;10;2025-12-01T13:00:00+02:00;
 		"seen > '2025-12'":                           "a b c",
 		"refunded = '7,00'":                          "c",
 		"flag = 'yes'":                               "a",
-		"total BETWEEN '1' AND '6'":                  "a b",
+		"CAST(total AS TEXT) BETWEEN '1' AND '6'":    "a b",
 		"zip < '2'":                                  "a c",
 		"substr(greatest(seen, seen), 12, 2) = '08'": "a",
 	} {
