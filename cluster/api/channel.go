@@ -318,17 +318,28 @@ func (x *execution) checkSharedReceiver(stmt *ast.CreateTrigger, sch *schema.Sch
 	return nil
 }
 
-// checkChannelIsDeclared refuses a trigger whose channel may be a misspelt one, since it would check no consent. In a base without channels
-// the name only groups mails for caps, and a trigger from that time may keep it. old may be nil.
+// checkChannelIsDeclared refuses an undeclared channel, for which no consent is checked, unless the name serves to share a cap. In a base
+// without channels it can serve nothing else, and a trigger from that time may keep it. old may be nil.
 func (x *execution) checkChannelIsDeclared(sch *schema.Schema, old *catalog.Trigger, next *catalog.TriggerDefinition) error {
-	name := next.Rules().Channel
-	switch _, declared := sch.Channel(name); {
-	case declared, len(sch.Channels) == 0, old != nil && old.Rules().Channel == name:
-	case name != "":
-		return diag.New(diag.Name, diag.Span{}, "the channel %s is not declared, so the trigger would check neither consent nor refusals", phrase.Name(name)).
-			WithHint("name one that SHOW CHANNELS lists, or first run CREATE CHANNEL %s ADDRESS … CONSENT (…)", phrase.Name(name))
-	case old != nil && old.OnDeclaredChannel():
+	rules := next.Rules()
+	var declared []string
+	for _, ch := range sch.Channels {
+		declared = append(declared, ch.Name)
+	}
+	if len(declared) == 0 || slices.Contains(declared, rules.Channel) || old != nil && old.Rules().Channel == rules.Channel {
+		return nil
+	}
+	_, mayBeMisspelt := diag.Suggest(rules.Channel, declared)
+	if rules.Channel != "" && (mayBeMisspelt || !rules.Cap.Given()) {
+		name := phrase.Name(rules.Channel)
+		return diag.New(diag.Name, diag.Span{}, "the channel %s is not declared, so the trigger would check neither consent nor refusals", name).
+			WithHint("name one that SHOW CHANNELS lists, or run CREATE CHANNEL %s first; a name that only shares a cap needs the option cap, "+
+				"and must not resemble a channel's", name)
+	}
+	if old != nil && old.OnDeclaredChannel() {
 		x.warnOf("the trigger leaves the channel " + phrase.Name(old.Guards.Channel) + ", so it checks neither consent nor refusals")
+	} else if rules.Channel != "" {
+		x.warnOf("the channel " + phrase.Name(rules.Channel) + " is not declared, so the trigger checks neither consent nor refusals; SHOW CHANNELS lists those that are")
 	}
 	return nil
 }

@@ -154,7 +154,9 @@ func TestChannelMistakes(t *testing.T) {
 	} {
 		f.refuses(statement, why)
 	}
-	f.warns("CREATE TRIGGER u ON EVENT open"+f.to+" WITH (channel = mial)", "not declared")
+	f.refuses("CREATE TRIGGER u ON EVENT open"+f.to+" WITH (channel = mial, cap = 1 PER 1d)", "not declared")
+	f.refuses("CREATE TRIGGER u ON EVENT open"+f.to+" WITH (channel = newsletter)", "not declared")
+	f.warns("CREATE TRIGGER u ON EVENT open"+f.to+" WITH (channel = confirmations, cap = 1 PER 1d)", "not declared")
 }
 
 func TestChannelUnderMasks(t *testing.T) {

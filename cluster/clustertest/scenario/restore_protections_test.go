@@ -87,7 +87,7 @@ func TestNoRestoreUndoesAProtection(t *testing.T) {
 			f := newRestoring(t)
 			f.createSenders()
 			f.do("UPSERT CONTACT 'b' SET zip = 1, city = 'x', born = 1; UNSUBSCRIBE CONTACT 'b' FROM mail; CREATE LIVE SEGMENT s AS REACHABLE BY mail")
-			for trigger, options := range map[string]string{"news_running": "channel = news", "texts": "channel = sms", "unchecked": "batch = 1", "dropped": "batch = 1"} {
+			for trigger, options := range map[string]string{"news_running": "channel = news, cap = 9 PER 1d", "texts": "channel = sms, cap = 9 PER 1d", "unchecked": "batch = 1", "dropped": "batch = 1"} {
 				f.do("CREATE TRIGGER " + trigger + " ON EVENT open" + f.to + " WITH (" + options + ")")
 			}
 			id := f.backUpBase("")
