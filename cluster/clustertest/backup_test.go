@@ -168,7 +168,7 @@ func TestErasedContactsStayErased(t *testing.T) {
 			t.Errorf("erased ids are in %v", found)
 		}
 		r.Ask(0, "shop", "UPSERT CONTACT 'secret-erased' SET n = 1")
-		r.Ask(0, "shop", "DELETE CONTACT 'kept' NOW") // a copy for a trial does not touch the store
+		r.erase(0, "kept", true) // a copy for a trial does not touch the store
 		startOn(t, restore(t, store, between.ID), 1, 0).want(0, members, "kept\nreturning")
 		r.Stop(0)
 		r.Restart(0)
