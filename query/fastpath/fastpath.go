@@ -58,7 +58,6 @@ const (
 	TopRanks         Path = "top ranks"          // a window sorts only the rows whose rank may pass the filter above it
 	Selection        Path = "selection"          // a percentile finds its ranks without sorting
 	DistinctKeys     Path = "distinct keys"      // the shards group the keys of IN and EXISTS
-	Morsels          Path = "morsels"            // scans sort by contact, and operators run for a few contacts at a time
 	Reduction        Path = "reduction"          // the keys of few outer rows filter the rows of a subquery
 )
 
@@ -68,7 +67,7 @@ var All = []Path{
 	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, NodeCodes, ResultCache,
 	WindowPruning, KeyRange, AntiJoin, ForwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
 	DenseGroups, Lanes, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin, Reduction,
-	Repeats, Morsels, TopRanks, Selection, DistinctKeys, IDOrder,
+	Repeats, TopRanks, Selection, DistinctKeys, IDOrder,
 }
 
 // pathSwitch is the state of one path during a call of Without.

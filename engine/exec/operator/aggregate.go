@@ -39,8 +39,6 @@ type grouper struct {
 	held     *holding
 	slotOf   []int32 // of a partial Aggregate: by the number of a key
 
-	morsel int // of a partial Aggregate: morselRun.morsels at its last batch
-
 	shared map[tableTexts]*sharedTexts // likewise
 
 	// Scratch for a partial Aggregate.
@@ -202,20 +200,14 @@ func (g *grouper) addTo(table *aggregate.Table) error {
 
 func (g *grouper) restart() {
 	g.table = nil
-	if !g.Partial {
-		noteScattered(g.e, g.keys.table.Hashed())
-	}
-	g.keys.restart()
-	g.firstRows.restart()
+	g.keys.reset()
+	g.firstRows.reset()
 	g.slotOf = g.slotOf[:0]
 	for _, t := range g.totals {
 		if t.seen == nil {
 			continue
 		}
-		if !g.Partial || t.contacts != nil {
-			noteScattered(g.e, t.seen.table.Hashed())
-		}
-		t.seen.restart()
+		t.seen.reset()
 		if t.contacts != nil {
 			t.contacts.bits = t.contacts.bits[:0]
 		}
@@ -254,7 +246,6 @@ func (g *grouper) add(b batch) error {
 		return err
 	}
 	if g.Partial {
-		g.forgetPastContacts()
 		slots, err = g.slotsByValues(b, slots, newRows)
 	} else {
 		err = g.addGroups(b, newRows)

@@ -33,8 +33,8 @@ const (
 	noRow = math.MaxUint32
 )
 
-// allRows lists the rows of a batch, or of a morsel.
-var allRows = func() (rows [maxMorselRows]uint32) {
+// allRows lists the rows of a batch, and some more, so that few lists of rows need counting.
+var allRows = func() (rows [4 * maxBatchRows]uint32) {
 	for i := range rows {
 		rows[i] = uint32(i)
 	}

@@ -11,8 +11,8 @@ import (
 // clusters has rows ordered by the numbers of their keys. Those of one key stay in their order.
 type clusters struct {
 	len int
-	// keyOf is by row, and a row with notFound is left out. It stays empty while the rows come in the order of their keys, as those of a
-	// morsel and those with unique keys do.
+	// keyOf is by row, and a row with notFound is left out. It stays empty while the rows come in the order of their keys, as those
+	// with unique keys do.
 	keyOf     []int32
 	isInOrder bool     // rows counts from 0, so positions are rows
 	rows      []uint32 // after build

@@ -6,7 +6,7 @@ import (
 	"github.com/musterdb/muster/query/relational"
 )
 
-// materialised is the rows of a CTE. They are computed once, or in a shard once for each range of contacts or morsel.
+// materialised is the rows of a CTE. They are computed once, or in a shard once for each range of contacts.
 type materialised struct {
 	e    *execution
 	cte  *relational.CTE
@@ -30,6 +30,14 @@ func (e *execution) materialise(cte *relational.CTE) *materialised {
 	return e.ctes[cte]
 }
 
+// forgetCTEs must precede each range of a shard.
+func (e *execution) forgetCTEs() {
+	for _, cte := range e.ctes {
+		cte.isFilled = false
+	}
+	e.recomputed = 0
+}
+
 // compute runs the input. Where indexes are built on demand, a reader may begin while another is under way, and gets a copy of its own.
 func (m *materialised) compute(next consumer) error {
 	if len(m.idle) == 0 {
@@ -46,7 +54,7 @@ func (m *materialised) fill() error {
 	if m.isFilled || m.isTooLarge {
 		return nil
 	}
-	m.rows.restart()
+	m.rows.reset()
 	tooLarge := newEnough()
 	err := m.compute(func(b batch) error {
 		if m.rows.add(b) == nil && m.rows.bytes() <= m.e.Budget/8 {

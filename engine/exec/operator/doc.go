@@ -1,6 +1,6 @@
 // Package operator runs the plans of package relational: it joins, filters, groups and sorts batches of rows. The same operators run on
-// the node that was asked, over the answers of the shards, and in the shards, over one range of contacts at a time (shard.go), one
-// morsel of it (morsel.go), or one range of another key (keyranges.go). Expressions are those of package vector, with package scalar
+// the node that was asked, over the answers of the shards, and in the shards, over one range of contacts at a time (shard.go),
+// or one range of another key (keyranges.go). Expressions are those of package vector, with package scalar
 // behind it, and the states of totals are those of package aggregate.
 //
 // Execution is push-based. An operator is compiled for the columns that its consumer wants, and calls that consumer with one batch after

@@ -121,13 +121,8 @@ func (ix *index) build() error {
 		return nil
 	}
 	e := ix.e
-	if ix.isPerRun {
-		ix.rows.restart()
-		ix.keys.restart()
-	} else {
-		ix.rows.reset()
-		ix.keys.reset()
-	}
+	ix.rows.reset()
+	ix.keys.reset()
 	ix.clusters.reset()
 	ix.nullRows = ix.nullRows[:0]
 	err := ix.input(func(b batch) error {
@@ -157,9 +152,6 @@ func (ix *index) build() error {
 	}
 	if err := ix.readBounds(); err != nil {
 		return err
-	}
-	if ix.isPerRun {
-		noteScattered(e, ix.keys.table.Hashed())
 	}
 	ix.isBuilt = true
 	return ix.sortByBounds()

@@ -23,9 +23,8 @@ type keyCoder struct {
 	// mayHaveNulls is false only if no key has a null.
 	mayHaveNulls bool
 
-	table      hashtable.Table[int64]
-	expectsFew bool  // keys before the next reset
-	failed     error // of the table, which is of no use then until reset
+	table  hashtable.Table[int64]
+	failed error // of the table, which is of no use then until reset
 
 	// These are of the batch at hand.
 	words   [][]int64 // by column
@@ -60,19 +59,10 @@ func (e *execution) newKeyCoder(types []plan.Type) *keyCoder {
 }
 
 // reset forgets all keys.
-func (t *keyCoder) reset() { t.empty((*textCoder).reset) }
-
-// restart is reset for an operator that may run for each morsel. It must come before each run.
-func (t *keyCoder) restart() {
-	t.empty((*textCoder).restart)
-	t.expectsFew = inMorsels(t.e)
-}
-
-func (t *keyCoder) empty(resetTexts func(*textCoder)) {
-	t.expectsFew = false
+func (t *keyCoder) reset() {
 	for i := range t.columns {
 		c := &t.columns[i]
-		resetTexts(&c.texts)
+		c.texts.reset()
 		c.boxes = internedTexts{}
 		clear(c.recent)
 	}
@@ -101,11 +91,6 @@ func (t *keyCoder) number(keys batch) (numbers []int32, newRows []uint32, err er
 		newRows = t.e.rowsFrom(0, 1-t.len)
 		t.len = 1
 		return numbers, newRows, nil
-	}
-	if t.expectsFew && t.len == 0 {
-		memory := t.held.memory()
-		memory.Spare /= 8 // each operator of each worker asks for such an index
-		t.table.ExpectFew(memory)
 	}
 	newRows = t.e.rowList(keys.rows)
 	t.failed = t.table.Intern(t.held.memory(), numbers, t.words, allRows[:keys.rows], &newRows)

@@ -111,7 +111,6 @@ func (t *keyCoder) quotientWords(c *keyColumn, v values, rows int) ([]int64, err
 
 // codeTexts turns the codes of a dictionary into those of a column.
 func (t *keyCoder) codeTexts(c *keyColumn, dict vector.Dictionary, codes []int64, adds bool) error {
-	adds = adds || c.texts.keptFor != 0 // a text that is missing now may be a key of a later morsel
 	if _, isSearchable := c.texts.borrowed.(*internedTexts); isSearchable && !adds && dict != c.texts.borrowed {
 		return c.texts.translate(t.e, dict, codes, false)
 	}

@@ -100,13 +100,3 @@ func (g *grouper) internTexts(dict vector.Dictionary, codes []uint32, numbers []
 	}
 	return nil
 }
-
-// forgetPastContacts empties the sets of count(DISTINCT contact) when a morsel has begun, since no earlier contact comes again.
-func (g *grouper) forgetPastContacts() {
-	if current := g.e.shard.morsels.morsels; g.morsel != current && inMorsels(g.e) {
-		g.morsel = current
-		for _, i := range g.ContactCounts {
-			g.totals[i].seen.restart()
-		}
-	}
-}

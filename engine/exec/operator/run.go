@@ -217,9 +217,6 @@ func (e *execution) compile(op relational.Operator, wanted []relational.ColumnID
 	default:
 		e.failed = fmt.Errorf("there is no operator %T", op)
 	}
-	if e.shard != nil && op == e.shard.morsels.root {
-		produce = e.shard.morsels.each(produce)
-	}
 	return e.counted(op, e.arranged(produce, has, wanted))
 }
 

@@ -18,7 +18,7 @@ import (
 
 func (e *execution) scan(op *relational.Scan) producer {
 	if e.shard != nil {
-		return e.shard.morsels.scan(op)
+		return e.scanRange(op)
 	}
 	query := e.queryOf(op)
 	types := typesOf(e.refs(op.Columns))

@@ -45,7 +45,6 @@ type shardRun struct {
 	subtree   *relational.Subtree
 	contacts  Range       // at hand
 	lastShard *ShardScans // the first of that range
-	morsels   *morselRun
 	rows      producer
 	groups    *grouper // in the place of rows, of a partial Aggregate
 	atClose   []func()
@@ -120,7 +119,7 @@ func (f *Fragment) newExecution(ctx context.Context) (*execution, error) {
 		return nil, err
 	}
 	e.scratch = *spareScratch.Get().(*vector.Scratch)
-	e.shard = &shardRun{subtree: f.subtree, morsels: newMorselRun(e, f.subtree.Root, f.rangeRows)}
+	e.shard = &shardRun{subtree: f.subtree}
 	if _, err := e.decode(text.Bytes(f.subtree.Arguments), f.subtree.Parameters); err != nil {
 		return nil, err
 	}
@@ -153,6 +152,7 @@ func (f *Fragment) run(ctx context.Context, contacts Range, use func(*execution)
 	}
 	e.ctx = ctx
 	e.shard.contacts = contacts
+	e.forgetCTEs()
 	err = answer.Failure(use(e))
 	e.scratch.Reset()
 	f.mu.Lock()

@@ -54,18 +54,15 @@ func (e *execution) newBorrowingStore(types []plan.Type) *rowStore {
 }
 
 // reset forgets all rows.
-func (s *rowStore) reset() { s.empty(s.held.isWorthKeeping(), (*textCoder).reset) }
-
-// restart is reset for an operator that may run for each morsel. It must come before each run.
-func (s *rowStore) restart() { s.empty(s.held.isWorthKeeping(), (*textCoder).restart) }
+func (s *rowStore) reset() { s.empty(s.held.isWorthKeeping()) }
 
 // free is reset that keeps no memory.
-func (s *rowStore) free() { s.empty(false, (*textCoder).reset) }
+func (s *rowStore) free() { s.empty(false) }
 
-func (s *rowStore) empty(keeps bool, resetTexts func(*textCoder)) {
+func (s *rowStore) empty(keeps bool) {
 	for i := range s.columns {
 		c := &s.columns[i]
-		resetTexts(&c.texts)
+		c.texts.reset()
 		empty := storedColumn{typ: c.typ, texts: c.texts}
 		if keeps {
 			empty.words = c.words[:0]

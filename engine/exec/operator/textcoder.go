@@ -14,8 +14,7 @@ type textCoder struct {
 	borrowed vector.Dictionary // whose codes are in use; nil once there is interned
 	interned *internedTexts
 
-	translations []translation // of the last dictionaries with stable codes that were read
-	keptFor      int           // morselRun.ranges while the codes last from one morsel to the next; else 0
+	translation translation // of the last dictionary with stable codes that was read
 
 	// These serve searches, after all texts have been added.
 	shared sharedTexts
@@ -39,18 +38,6 @@ func (c *textCoder) dictionary() vector.Dictionary {
 func (c *textCoder) reset() {
 	c.held.release()
 	*c = textCoder{held: c.held}
-}
-
-// restart is reset, except that the morsels of a range share their codes while these take little memory. Each would else read the same
-// texts again.
-func (c *textCoder) restart() {
-	e := c.held.e
-	if !inMorsels(e) {
-		c.reset()
-	} else if current := e.shard.morsels.ranges; c.keptFor != current || c.held.bytes > e.Budget/64 {
-		c.reset()
-		c.keptFor = current
-	}
 }
 
 // takesCodesOf says whether the codes of a dictionary can be used as they are.
@@ -169,17 +156,9 @@ func (c *textCoder) translationOf(dict vector.Dictionary) ([]int32, error) {
 	if !hasStableCodes(dict) || int64(dict.Len()) > min(maxTranslated, c.held.e.Budget/256) {
 		return nil, nil
 	}
-	at := slices.IndexFunc(c.translations, func(t translation) bool { return t.of == dict })
-	if at < 0 {
-		// Only morsels come back to a dictionary: each has both sides of a join, and all parts of a union.
-		if len(c.translations) == 0 || c.keptFor != 0 && len(c.translations) < maxTranslations {
-			c.translations = append(c.translations, translation{})
-		}
-		at = len(c.translations) - 1
-		c.translations[at] = translation{dict, c.translations[at].codes[:0]}
+	if c.translation.of != dict {
+		c.translation = translation{dict, c.translation.codes[:0]}
 	}
-	err := extend(c.held, &c.translations[at].codes, dict.Len())
-	return c.translations[at].codes, err
+	err := extend(c.held, &c.translation.codes, dict.Len())
+	return c.translation.codes, err
 }
-
-const maxTranslations = 16

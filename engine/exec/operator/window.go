@@ -63,9 +63,6 @@ func (e *execution) window(op *relational.Window, wanted []relational.ColumnID, 
 		window.firstTerm = len(exprs)
 		exprs = append(exprs, window.over.Partition...)
 	}
-	if e.shard != nil {
-		e.shard.morsels.noteWindow(op.Input)
-	}
 	w.input = e.evaluated(op.Input, exprs)
 	return w.produce, out
 }
@@ -115,9 +112,6 @@ func (w *windower) compute(window *window) (err error) {
 		return err
 	}
 	partitions := &window.clusters
-	if !partitions.isInOrder {
-		noteScattered(w.e, w.rows.rows/4) // to cluster a row costs far less than to hash it
-	}
 	if err := window.order.sort(w.rows, partitions, w.rows.rows); err != nil {
 		return err
 	}
@@ -130,10 +124,10 @@ func (w *windower) compute(window *window) (err error) {
 }
 
 func (w *windower) restart() {
-	w.rows.restart()
+	w.rows.reset()
 	keeps := w.held.isWorthKeeping()
 	for _, window := range w.windows {
-		window.keys.restart()
+		window.keys.reset()
 		window.order.release()
 		window.clusters.reset()
 		if !keeps {

@@ -6,13 +6,10 @@
 //  2. [ToStarts] turns the counts into the place of each contact's first event.
 //  3. For each block in order, [Place] says where its events go, and [Scatter] puts a column there.
 //
-// Afterwards the array has the end of each contact's events, from which [Repeat] makes the column of contacts.
+// Afterwards the array has the end of each contact's events.
 package bycontact
 
 import (
-	"encoding/binary"
-	"unsafe"
-
 	"github.com/musterdb/muster/storage/kernel"
 )
 
@@ -47,30 +44,5 @@ func Scatter[To, From kernel.Integer](dst []To, values []From, base To, places [
 	values = values[:len(places)]
 	for i, place := range places {
 		dst[place] = base + To(values[i])
-	}
-}
-
-// RepeatSlack is how many elements after its result Repeat may overwrite.
-const RepeatSlack = 16
-
-// Repeat writes the contact of each event of some neighbouring contacts. The events of first begin at the place start, and those of
-// first+i end at ends[i]. dst begins at start too, and has RepeatSlack elements to spare.
-//
-//go:noinline
-func Repeat(dst []uint16, first uint16, start uint32, ends []uint32) {
-	at := uint32(0)
-	for i, end := range ends {
-		four := uint64(first+uint16(i)) * 0x0001_0001_0001_0001
-		end -= start
-		// Writing more than most contacts have spares a branch that could not be predicted.
-		for more := true; more; more = at < end {
-			some := (*[2 * RepeatSlack]byte)(unsafe.Pointer((*[RepeatSlack]uint16)(dst[at:])))
-			binary.NativeEndian.PutUint64(some[0:], four)
-			binary.NativeEndian.PutUint64(some[8:], four)
-			binary.NativeEndian.PutUint64(some[16:], four)
-			binary.NativeEndian.PutUint64(some[24:], four)
-			at += RepeatSlack
-		}
-		at = end
 	}
 }

@@ -32,12 +32,5 @@ func TestStepsMakeAStableSort(t *testing.T) {
 		if !slices.Equal(got, arrivals) {
 			t.Errorf("%d contacts: the order differs from that of a stable sort", spread)
 		}
-
-		repeated := make([]uint16, events+RepeatSlack)
-		Repeat(repeated, uint16(first), 0, next[first:])
-		slices.Sort(contacts)
-		if !slices.Equal(repeated[:events], contacts) {
-			t.Errorf("%d contacts: the column of contacts is wrong", spread)
-		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // FindsCodes reports whether FindCodes takes keys from lo to hi that are stored as their distances from base.
 func (t *Table[T]) FindsCodes(base, lo, hi int64) bool {
-	if t.layout.kind != direct || len(t.layout.fields) != 1 || t.isSmall || t.isStale {
+	if t.layout.kind != direct || len(t.layout.fields) != 1 || t.isStale {
 		return false
 	}
 	f := t.layout.fields[0]

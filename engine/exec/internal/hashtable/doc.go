@@ -10,8 +10,7 @@
 //   - Packed: the packed key and its ordinal share one word of the [Index], so a look-up reads one cache line and compares no columns.
 //   - Plain: the index has a hash of the columns, and a match is compared with them.
 //
-// A caller that can wait for its ordinals may have many keys grouped in radix partitions instead (radix.go). One that clears its
-// table every few thousand keys gets an index that stays in the cache (small.go).
+// A caller that can wait for its ordinals may have many keys grouped in radix partitions instead (radix.go).
 //
 // Invariants:
 //

@@ -46,14 +46,9 @@ func (t *Table[T]) lookUpRuns(m Memory, b *batch, ordinals []int32, adds bool) (
 	if hasRuns {
 		found = b.ofRuns[:b.len]
 	}
-	switch {
-	case t.isSmall && adds:
-		newRows, err = t.internSmall(m, b, found)
-	case t.isSmall:
-		t.findSmall(b, found)
-	case adds:
+	if adds {
 		newRows, err = t.internBatch(m, b, found)
-	default:
+	} else {
 		err = t.findBatch(m, b, found)
 	}
 	if hasRuns {

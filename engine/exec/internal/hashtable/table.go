@@ -23,9 +23,6 @@ type Table[T Value] struct {
 	array    []int32 // by position: the ordinal of its first key plus 1, or 0
 	index    Index   // of all other keys
 
-	small   []uint64 // the memory of a smallIndex, or nil; see ExpectFew
-	isSmall bool     // small has the keys, and the array and the index are empty
-
 	isStale bool // the array and the index must be rebuilt before the next look-up
 
 	expected                   int // about how many keys there will be, or 0
@@ -38,9 +35,6 @@ type Table[T Value] struct {
 // Len returns the number of keys.
 func (t *Table[T]) Len() int { return t.len }
 
-// Hashed returns how many keys have no position in an array.
-func (t *Table[T]) Hashed() int { return t.index.len }
-
 // Column returns one column of the keys by ordinal, until the table changes.
 func (t *Table[T]) Column(i int) []T {
 	if t.len == 0 {
@@ -51,7 +45,7 @@ func (t *Table[T]) Column(i int) []T {
 
 // Bytes returns the memory that has been charged.
 func (t *Table[T]) Bytes() int64 {
-	bytes := t.index.Bytes() + 4*int64(cap(t.array)) + 8*int64(cap(t.unindexed)) + 8*int64(len(t.small))
+	bytes := t.index.Bytes() + 4*int64(cap(t.array)) + 8*int64(cap(t.unindexed))
 	for _, values := range t.columns {
 		bytes += bytesOf[T](cap(values))
 	}
@@ -60,18 +54,14 @@ func (t *Table[T]) Bytes() int64 {
 
 // Clear forgets the keys, and keeps the memory and the layout for similar ones.
 func (t *Table[T]) Clear() {
-	wasSmall := t.isSmall
-	t.isSmall = false
 	if t.len == 0 {
 		return
 	}
 	for i := range t.columns {
 		t.columns[i] = t.columns[i][:0]
 	}
-	if !wasSmall {
-		clear(t.array)
-		t.index.clear()
-	}
+	clear(t.array)
+	t.index.clear()
 	t.unindexed = t.unindexed[:0]
 	t.expected = t.len
 	t.len = 0
@@ -83,7 +73,6 @@ func (t *Table[T]) Free() {
 		recycle.Free(&t.columns[i])
 	}
 	recycle.Free(&t.array)
-	recycle.Free(&t.small)
 	t.index.free()
 	*t = Table[T]{}
 }
@@ -139,7 +128,6 @@ func (t *Table[T]) InternOne(m Memory, value T) (int32, error) {
 
 // Reindex must follow when the caller has changed the values in a Column. The keys must still differ.
 func (t *Table[T]) Reindex(m Memory) error {
-	t.isSmall = false
 	if t.len == 0 {
 		return nil
 	}

@@ -100,9 +100,6 @@ func (m *model) check(columns [][]int64, keys []key, rows []uint32) {
 		m.Fatalf("Find in %+v: got %v, want %v", m.table.layout, got, want)
 	}
 	hidden := rows[:min(len(rows), m.rng.IntN(3))]
-	if m.table.isSmall {
-		hidden = nil
-	}
 	m.must(m.table.Append(m.memory(), got, columns, hidden))
 	for _, row := range hidden {
 		m.keys = append(m.keys, keys[row])
@@ -296,5 +293,18 @@ func TestFindCodesAgreesWithFind(t *testing.T) {
 	}
 	if FindCodes(&table, got, allRows[:], base) || !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestRareCollisionsOfALeadingColumn(t *testing.T) {
+	m := newModel(t, 1<<30)
+	m.feed(20, func(_ *rand.Rand, n int64) key { return key{n * 1e14, n, 0} })
+	if m.table.layout.kind != leading || m.table.index.len > 0 {
+		t.Fatalf("the layout is %+v, with %d collisions", m.table.layout, m.table.index.len)
+	}
+	// The first key is new and must be taken back, since the second has its position.
+	keys := []key{{0, 0, 0}, {0, 0, 1}}
+	for range 2 {
+		m.check([][]int64{{0, 0}, {0, 0}, {0, 1}}, keys, []uint32{0, 1})
 	}
 }

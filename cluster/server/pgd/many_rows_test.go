@@ -8,7 +8,7 @@ import (
 	"github.com/musterdb/muster/storage/testseed"
 )
 
-// Random statements have too few rows for several morsels, or for keys that are worth grouping.
+// Random statements have too few rows for several batches, or for keys that are worth grouping.
 func TestManyRowsOfAContactInEveryWay(t *testing.T) {
 	testseed.SkipIfQuick(t)
 	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
@@ -38,7 +38,7 @@ func TestManyRowsOfAContactInEveryWay(t *testing.T) {
 			t.Errorf("%s: %v", text, got)
 		}
 	}
-	for _, path := range []fastpath.Path{fastpath.Morsels, fastpath.TopRanks, fastpath.DistinctKeys, fastpath.RangeJoin} {
+	for _, path := range []fastpath.Path{fastpath.TopRanks, fastpath.DistinctKeys, fastpath.RangeJoin} {
 		if w.switched[path] == 0 {
 			t.Errorf("no statement took the fast path %q", path)
 		}
