@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow/array"
@@ -14,6 +16,8 @@ import (
 
 	"github.com/musterdb/muster/bench"
 	"github.com/musterdb/muster/bench/gen"
+	"github.com/musterdb/muster/bench/performance/live"
+	"github.com/musterdb/muster/bench/results"
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/intake/load"
@@ -41,6 +45,9 @@ type benchCmd struct {
 	Clients time.Duration `help:"How long each measurement with many clients takes; 0s leaves them out." default:"0s"`
 	Profile string        `help:"File for a CPU profile of the queries by one client, or with --runs 0 by many, for go tool pprof." placeholder:"FILE"`
 	Loading string        `name:"profile-load" help:"File for a CPU profile of the load." placeholder:"FILE"`
+	Living  int           `help:"Measure the overhead of this many live segments on writes, restarts and a load. The writes run for --clients, or a minute." placeholder:"SEGMENTS"`
+	Contact int           `name:"segments-of" help:"Measure SHOW SEGMENTS OF CONTACT with this many segments." placeholder:"SEGMENTS"`
+	Page    string        `help:"Also write the results and a chart to this Markdown page." placeholder:"FILE"`
 	Explain bool          `help:"Show first how each query is run, and how much of the columns and events it reads."`
 }
 
@@ -51,10 +58,23 @@ func (benchCmd) Help() string {
 }
 
 // Run measures and prints.
-func (c *benchCmd) Run(ctx context.Context, io streams) error {
+func (c *benchCmd) Run(ctx context.Context, to streams) error {
 	node.TuneCollector()
+	var said strings.Builder
+	to.out = io.MultiWriter(to.out, &said)
+	chart := &bench.Chart{Title: "Median time from text to answer, " + humanize.Comma(int64(c.Contacts)) + " contacts"}
+	if err := c.measure(ctx, to, chart); err != nil || c.Page == "" {
+		return err
+	}
+	return bench.Publish(c.Page, "muster bench", said.String(), chart)
+}
+
+func (c *benchCmd) measure(ctx context.Context, io streams, chart *bench.Chart) error {
 	if c.Contacts < 1 {
 		return usagef("--contacts must be at least 1")
+	}
+	if (c.Living > 0 || c.Contact > 0) && (c.Plain || c.NoEvents || c.Wide || c.Page != "") {
+		return usagef("--living and --segments-of need the whole base and print their figures: leave --plain, --no-events, --wide and --page out")
 	}
 	if c.Wide && (c.NoEvents || c.Clients > 0) {
 		return usagef("--wide measures the load, the restart and single queries, and prints them: leave --no-events and --clients out")
@@ -86,7 +106,30 @@ func (c *benchCmd) Run(ctx context.Context, io streams) error {
 			return err
 		}
 	}
-	return c.ask(ctx, io, cfg, data)
+	if c.Living > 0 || c.Contact > 0 {
+		return c.living(ctx, io.out, live.Config{Base: cfg, Data: data, Profile: c.Profile})
+	}
+	return c.ask(ctx, io, cfg, data, chart)
+}
+
+// living measures live segments, or the segments of single contacts, on copies of the data.
+func (c *benchCmd) living(ctx context.Context, out io.Writer, cfg live.Config) error {
+	if c.Contact > 0 {
+		cfg.Segments, cfg.For = c.Contact, cmp.Or(c.Clients, 10*time.Second)
+		table := &results.Table{Title: "SHOW SEGMENTS OF"}
+		if err := live.SegmentsOf(ctx, cfg, table); err != nil {
+			return err
+		}
+		fmt.Fprint(out, "\n", table.Markdown())
+		return nil
+	}
+	cfg.Segments, cfg.For = c.Living, cmp.Or(c.Clients, time.Minute)
+	summary, details := &results.Table{Title: "10,000 events and 500 updates a second"}, &results.Table{Title: "other work"}
+	if err := live.Measure(ctx, cfg, summary, details); err != nil {
+		return err
+	}
+	fmt.Fprint(out, "\n", summary.Markdown(), "\n", details.Markdown())
+	return nil
 }
 
 // files makes the files unless they are there.

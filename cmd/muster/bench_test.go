@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	"context"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -34,8 +36,24 @@ func TestBench(t *testing.T) {
 		}
 	}
 	out.Reset()
-	measure("--dir", dir, "--runs", "1", "--keep", "--only", "Q1", "--cache", "0")
+	page := filepath.Join(dir, "page.md")
+	if err := os.WriteFile(page, []byte("<!-- measured by muster bench -->\n<!-- end -->\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	measure("--dir", dir, "--runs", "1", "--keep", "--only", "Q1", "--cache", "0", "--page", page)
 	if got := answered.FindAllString(out.String(), -1); !slices.Equal(got, first[:1]) {
 		t.Errorf("the kept base answers %q, and did answer %q:\n%s", got, first[:1], out.String())
+	}
+	for file, want := range map[string]string{page: "| Q1 |", filepath.Join(dir, "muster-bench.svg"): ">Q1<"} {
+		if text, err := os.ReadFile(file); !strings.Contains(string(text), want) {
+			t.Errorf("%s lacks %s (%v):\n%s", file, want, err, text)
+		}
+	}
+	for flag, row := range map[string]string{"--living": "| transitions per second |", "--segments-of": "| one contact, 40 segments |"} {
+		out.Reset()
+		measure("--dir", dir, flag, "40", "--clients", "200ms")
+		if !strings.Contains(out.String(), row) {
+			t.Errorf("%s prints no row %q:\n%s", flag, row, out.String())
+		}
 	}
 }

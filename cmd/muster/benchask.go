@@ -16,7 +16,7 @@ import (
 )
 
 // ask asks a node over the data: first one that keeps no answers, then one that keeps them.
-func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data string) error {
+func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data string, chart *bench.Chart) error {
 	all := bench.Questions()
 	switch {
 	case c.Wide:
@@ -34,14 +34,17 @@ func (c *benchCmd) ask(ctx context.Context, io streams, cfg gen.Config, data str
 				return err
 			}
 		}
-		return c.round(ctx, io, cfg, questions, srv)
+		timings, err := c.round(ctx, io, cfg, questions, srv)
+		chart.Add("without the cache", timings)
+		return err
 	})
 	if err != nil || c.Leaves == 0 {
 		return err
 	}
 	fmt.Fprintf(io.out, "\nThe same with %d MiB of result cache, as `muster serve` has.\n", c.Leaves)
 	return c.over(ctx, io, cfg, data, c.Leaves, func(srv *server.Server) error {
-		err := c.round(ctx, io, cfg, questions, srv)
+		timings, err := c.round(ctx, io, cfg, questions, srv)
+		chart.Add("with the cache", timings)
 		s := srv.Service().CacheStats()
 		fmt.Fprintf(io.out, "\n%.1f %% of the chunks of cached conditions were answered from the result cache.\n",
 			100*float64(s.Kept+s.Updated)/float64(max(s.Kept+s.Updated+s.Made+s.Missed, 1)))
@@ -71,18 +74,18 @@ func (c *benchCmd) over(ctx context.Context, io streams, cfg gen.Config, data st
 }
 
 // round asks by one client, then by many, and shows what memory it took.
-func (c *benchCmd) round(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) error {
+func (c *benchCmd) round(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) (timings []bench.Timing, err error) {
 	if c.Runs > 0 {
-		if err := c.one(ctx, io, cfg, questions, srv); err != nil {
-			return err
+		if timings, err = c.one(ctx, io, cfg, questions, srv); err != nil {
+			return nil, err
 		}
 	}
 	if c.Clients > 0 {
 		if err := c.many(ctx, io, cfg, srv.URL()); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return memoryTable(ctx, io.out, srv.Service())
+	return timings, memoryTable(ctx, io.out, srv.Service())
 }
 
 // explain prints EXPLAIN ANALYZE of the questions that are one statement without parameters.
@@ -110,10 +113,10 @@ func explain(ctx context.Context, io streams, svc *api.Service, questions []benc
 }
 
 // one asks by one client in this process.
-func (c *benchCmd) one(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) error {
+func (c *benchCmd) one(ctx context.Context, io streams, cfg gen.Config, questions []bench.Question, srv *server.Server) ([]bench.Timing, error) {
 	process, err := bench.NewProcess(srv.Service(), srv.Handler(), bench.Base, questions)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	draw := bench.Drawn
 	if c.Repeat {
@@ -127,11 +130,11 @@ func (c *benchCmd) one(ctx context.Context, io streams, cfg gen.Config, question
 		return bench.MeasureAlone(ctx, cfg, timings, draw, process)
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	bench.WriteTable(io.out, timings)
 	bench.GiveUp(ctx, io.out, cfg, timings, process)
-	return nil
+	return timings, nil
 }
 
 // many asks by many clients over HTTP, with the server in the same process on the same cores.
