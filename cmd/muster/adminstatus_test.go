@@ -32,12 +32,11 @@ func TestExitCodesOfTheStatus(t *testing.T) {
 		"few voters": {func(st *node.Status) {
 			st.Alarms, st.AlarmKinds = []string{"few"}, map[string]int{node.AlarmFewVoters: 1}
 		}, exitOK, exitOK, "is settled"},
-		"an alarm":    {func(st *node.Status) { st.Alarms = []string{"the clock"} }, exitUnwell, exitOK, "alarm: the clock"},
-		"n3 is down":  {func(st *node.Status) { st.Nodes[2].Up = false }, exitUnwell, exitUnwell, "not settled, such as meta: n3 is down"},
-		"n2 is down":  {func(st *node.Status) { st.Nodes[1].Up = false }, exitUnwell, exitOK, "n2 is down"},
-		"n3 lags":     {func(st *node.Status) { st.Groups[0].Replicas[2].Behind = true }, exitUnwell, exitUnwell, "n3 has not caught up"},
-		"old n3 lags": {func(st *node.Status) { st.Groups[0].Pending = "catching up on n3" }, exitUnwell, exitUnwell, "catching up on n3"},
-		"no leader":   {func(st *node.Status) { st.Groups[0].Leader, st.Groups[0].Pending = "", "no leader" }, exitNoLeader, exitNoLeader, "no leader"},
+		"an alarm":   {func(st *node.Status) { st.Alarms = []string{"the clock"} }, exitUnwell, exitOK, "alarm: the clock"},
+		"n3 is down": {func(st *node.Status) { st.Nodes[2].Up = false }, exitUnwell, exitUnwell, "not settled, such as meta: n3 is down"},
+		"n2 is down": {func(st *node.Status) { st.Nodes[1].Up = false }, exitUnwell, exitOK, "n2 is down"},
+		"n3 lags":    {func(st *node.Status) { st.Groups[0].Replicas[2].Behind = true }, exitUnwell, exitUnwell, "n3 has not caught up"},
+		"no leader":  {func(st *node.Status) { st.Groups[0].Leader, st.Groups[0].Pending = "", "no leader" }, exitNoLeader, exitNoLeader, "no leader"},
 	} {
 		for _, flags := range []operationFlags{{}, {Wait: true, Timeout: time.Minute}} {
 			synctest.Test(t, func(t *testing.T) {

@@ -1,0 +1,3 @@
+package fastpaths
+
+import _ "github.com/musterdb/muster/storage/testnet"
