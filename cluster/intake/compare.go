@@ -57,7 +57,7 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 }
 
 func badQuestion(format string, args ...any) error {
-	return diag.New(diag.Invalid, diag.Span{}, "the comparison cannot be made: "+format, args...)
+	return diag.New(diag.Invalid, diag.Span{}, diff.BadQuestion+format, args...)
 }
 
 // comparison scatters one request to the shards and gathers their answers.
@@ -248,6 +248,10 @@ func (c *comparison) newestLoadIsCutOff() bool {
 
 // totals answers with the extent or the count.
 func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
+	if s := c.question.Survey; s != "" && s != match.SeekDigits && s != match.SeekDecimals {
+		return nil, diag.New(diag.Invalid, diag.Span{}, "this COPY would guess what its folders or constants mean, which the server no longer supports").
+			WithHint("load with the program muster of the server's release")
+	}
 	q := &match.Question{Kind: c.question.Kind, Spec: c.spec, Span: c.question.Span, Scope: c.question.Scope, EventIDs: c.question.EventIDs}
 	q.Survey = c.question.Survey
 	q.Claimants = c.question.Claimants
@@ -255,6 +259,7 @@ func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 	all := &diff.Answer{CutOff: c.newestLoadIsCutOff()}
 	all.Detailed = true
 	all.TakesChecks = true
+	all.CanDeclare = true
 	for i := range answers {
 		all.Found = all.Found || answers[i].Found
 		all.StoredIDs = append(all.StoredIDs, answers[i].StoredIDs...)

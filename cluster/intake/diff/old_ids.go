@@ -27,6 +27,9 @@ const (
 	AskOptOuts  match.Kind = "opt-outs" // Cells: the opt-outs in the question's block of rejected rows, which the server records
 )
 
+// BadQuestion begins the error for a question that a server does not understand, in every release.
+const BadQuestion = "the comparison cannot be made: "
+
 // OldIDs redirects the rows of merged contacts to their merge targets, and rejects the rows of erased contacts. It runs before the
 // comparison, which then finds the events where the merge put them. It also applies to rows that are not compared. A nil OldIDs
 // does nothing.

@@ -147,6 +147,8 @@ type Answer struct {
 	Withheld  bool // with effects or Show: the caller may not read, so there are none. With AskTargets: the load has no horizon
 	// ChecksIDs says that the shards store an event id once for each contact, or will once the type exists.
 	ChecksIDs bool
+	// CanDeclare is true with every count. Without it, the client of 0.3.0 takes equal rows of different folders for repeats.
+	CanDeclare bool
 	// TakesChecks is true with every extent. The client of 0.3.0 sends no change.EventCheck without it.
 	TakesChecks bool
 	Warnings    []string // of AskPaddedKeys

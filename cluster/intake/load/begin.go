@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -243,6 +244,10 @@ func (l *loader) ask(ctx context.Context, q *diff.Question) (answer *diff.Answer
 		answer, err = diff.DecodeAnswer(body)
 		return err
 	})
+	// A server of 0.3.0 does not know that question, and records no opt-outs of rejected rows.
+	if refusal, ok := errors.AsType[*client.ServerError](err); ok && q.Kind == diff.AskOptOuts && strings.HasPrefix(refusal.Message, diff.BadQuestion) {
+		return &diff.Answer{}, nil
+	}
 	return answer, err
 }
 
