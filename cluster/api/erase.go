@@ -190,7 +190,7 @@ func (x *execution) checkStoresHaveErasures(ctx context.Context) error {
 	}
 	return diag.New(diag.Conflict, diag.Span{}, "the data is erased on the server, but the erasure has not reached every store of backups, "+
 		"and a restore from such a store would bring it back").
-		WithHint("muster admin status names the store: make a backup there, or give it up with muster admin backup forget, and then repeat the statement")
+		WithHint("muster admin status names the store, and says what to do")
 }
 
 // suppressAndDelete is deleteAndErase that first suppresses the contacts' values of some attributes. It returns the names of those that

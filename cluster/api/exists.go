@@ -17,10 +17,17 @@ const fillingPoll = 20 * time.Millisecond
 
 // unlessSatisfied runs a definition, unless its IF NOT EXISTS or IF EXISTS leaves nothing to do.
 func (x *execution) unlessSatisfied(ctx context.Context, stmt ast.Stmt, run runFunc[ast.Stmt]) (err error) {
+	drop, isDrop := stmt.(*ast.Drop)
+	erases := isDrop && drop.Now
 	for again := true; ; {
 		// This check is repeated after every failure. Programs that start together send the same statement at once, and the loser of
 		// that race must succeed too.
 		if message, satisfied := x.satisfied(stmt); satisfied {
+			if erases { // an earlier attempt may have missed a store
+				if err := x.checkStoresHaveErasures(ctx); err != nil {
+					return err
+				}
+			}
 			return x.to.Message(message)
 		}
 		if !again {
@@ -29,6 +36,10 @@ func (x *execution) unlessSatisfied(ctx context.Context, stmt ast.Stmt, run runF
 		err = run(x, ctx, stmt)
 		if err == nil {
 			return nil
+		}
+		// An erasure may fail after it has dropped its base, which must not pass for a lost race.
+		if known, ok := errors.AsType[*diag.Error](err); erases && (!ok || known.Code != diag.Name) {
+			return err
 		}
 		// A list or segment that is being filled does not exist yet, and may still fail. So wait, and then try again.
 		again = ctx.Err() == nil && x.filledByAnother(stmt, err)

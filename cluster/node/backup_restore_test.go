@@ -117,10 +117,18 @@ func TestRestoreRepeatsLaterSuppressions(t *testing.T) {
 	restored.wantContacts("shop", "ann", "bob", "cy")
 }
 
+// eraseWithoutStore erases ann, which must fail because the store does not learn of it.
+func eraseWithoutStore(t *testing.T, try func(int, string, string) (string, error)) {
+	t.Helper()
+	if _, err := try(0, "shop", "DELETE CONTACT 'ann' NOW"); err == nil || !strings.Contains(err.Error(), "has not reached every store") {
+		t.Errorf("the erasure ended with %v", err)
+	}
+}
+
 func TestRestoredCopyLeavesTheOriginalsStoreAlone(t *testing.T) {
 	d := newDatabase(t)
 	id := d.backUp()
-	d.restore(id).Ask(0, "shop", "DELETE CONTACT 'ann' NOW")
+	eraseWithoutStore(t, d.restore(id).Try)
 	d.restore(id).wantContacts("shop", "ann", "bob")
 }
 
@@ -128,11 +136,25 @@ func TestStoreThatWasAwayGetsTheErasuresItMissed(t *testing.T) {
 	d := newDatabase(t)
 	id := d.backUp()
 	must(t, os.Rename(d.store, d.store+".away"))
-	d.Ask(0, "shop", "DELETE CONTACT 'ann' NOW")
+	eraseWithoutStore(t, d.Try)
 	if got := d.Node(0).StoresWithoutErasures(t.Context()); !slices.Equal(got, []string{d.store}) {
 		t.Errorf("the stores without erasures are %q", got)
 	}
 	must(t, os.Rename(d.store+".away", d.store))
 	d.Ask(0, "blog", "DELETE CONTACT 'bob' NOW")
 	d.restore(id).wantContacts("shop", "bob")
+}
+
+func TestErasureOfABaseFailsWhileAStoreLacksIt(t *testing.T) {
+	d := newDatabase(t)
+	d.backUp()
+	must(t, os.Rename(d.store, d.store+".away"))
+	for range 2 { // the second finds no base
+		if _, err := d.Try(0, "", "DROP BASE IF EXISTS shop NOW"); err == nil || !strings.Contains(err.Error(), "has not reached every store") {
+			t.Errorf("the erasure ended with %v", err)
+		}
+	}
+	must(t, os.Rename(d.store+".away", d.store))
+	d.backUp()
+	d.Ask(0, "", "DROP BASE IF EXISTS shop NOW")
 }

@@ -344,6 +344,6 @@ func (c *backupForgetCmd) Run(ctx context.Context, io streams) error {
 	if err := server.ForgetStore(ctx, store); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(io.out, "%s is forgotten; if it turns up again, delete it, because it lacks erasures\n", c.Store)
+	_, err = fmt.Fprintf(io.out, "%s is forgotten, and lacks this server's erasures; delete it if it turns up again, unless another server backs up to it\n", c.Store)
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -225,9 +226,14 @@ func TestTenantContinuesAfterItsNumberWasGivenAway(t *testing.T) {
 	f.restoreFolder(without)
 	f.do("CREATE BASE stranger")
 	mustAsk(t, f.s, "stranger", "UPSERT CONTACT 'x' SET n = 1")
-	mustAsk(t, f.s, "stranger", "DELETE CONTACT 'x' NOW")
+	// The restored server has made no backup yet, so only its own ledger has these erasures.
+	erase := func(base, id string) {
+		_, err := ask(f.s, base, "DELETE CONTACT '"+id+"' NOW")
+		wantCode(t, err, diag.Conflict)
+	}
+	erase("stranger", "x")
 	f.restore(job)
-	mustAsk(t, f.s, "late", "DELETE CONTACT 'y' NOW")
+	erase("late", "y")
 	f.restore(job)
 	if got := strings.TrimSpace(mustAsk(t, f.s, "late", "SELECT id FROM contacts")); got != "x" {
 		t.Errorf("the tenant has %q; want x", got)

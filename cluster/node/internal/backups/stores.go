@@ -241,21 +241,25 @@ func (k *Keeper) StoresWithoutErasures(ctx context.Context) (locations []string)
 	return locations
 }
 
-// alarms are those about stores and about the schedule.
+// storeAdvice ends the alarm about the store that is the first argument of its format. A test's backup must not become the newest in the
+// store of its original.
+const storeAdvice = "make a backup there, unless this server is a copy for tests; then, or if that store is gone: muster admin backup forget --store %[1]s"
+
+// Alarms are those about stores and about the schedule.
 func (k *Keeper) Alarms() (alarms []string) {
 	named := map[string]bool{}
 	for _, s := range k.stores() {
 		if s.Lacks() && !named[s.Location] {
 			named[s.Location] = true
 			alarms = append(alarms, fmt.Sprintf("erasures have not reached the backups in %s, so a restore from there brings contacts back (%s); "+
-				"make a backup there, or if that store is gone: muster admin backup forget --store %[1]s", s.Location, s.Problem))
+				storeAdvice, s.Location, s.Problem))
 		}
 	}
 	for _, s := range k.stores() {
 		if k.lacksProtections(s) && !named[s.Location] {
 			named[s.Location] = true
 			alarms = append(alarms, fmt.Sprintf("revocations, unsubscribes, masks or pauses have not reached the backups in %s, so a restore from there undoes them (%s); "+
-				"make a backup there, or if that store is gone: muster admin backup forget --store %[1]s", s.Location, s.Unprotected))
+				storeAdvice, s.Location, s.Unprotected))
 		}
 	}
 	return slices.Concat(k.lossAlarms(), alarms, k.branchAlarms(), k.scheduleAlarms())
