@@ -9,9 +9,10 @@ import (
 
 // COPY runs in the client, which may be upgraded before the server or after it.
 func TestCopyBetweenTwoReleases(t *testing.T) {
-	long(t)
+	if testing.Short() {
+		t.Skip("it needs the programs of two releases")
+	}
 	previous, current := previousBinary(t), currentBinary(t)
-	sideBySide(t)
 	dir := t.TempDir()
 	const header, sale = "contact,time,amount\n", "c1,2026-01-01T10:00:00Z,5\n"
 	for name, text := range map[string]string{
