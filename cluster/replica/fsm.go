@@ -366,29 +366,20 @@ func (m *machine) pinWith(snapshot func() (Image, error), producers *producerTab
 
 // The group's own part stands before the state machine's bytes in an image.
 // Version 1 of its head has no steady clock, version 2 no version of the cluster, version 3 no cut mark, and version 4 no shares
-// of producers. A group writes the oldest version from 3 on that holds its state, so that older programs read it.
+// of producers.
 const (
 	headName    = "MUSTREP"
 	headVersion = 5
 )
 
 func (m *machine) appendHead(b []byte, producers *producerTable) []byte {
-	version := byte(3)
-	shares := producers.hasShares()
-	if shares {
-		version = headVersion
-	} else if m.cut != 0 {
-		version = 4
-	}
-	b = append(append(b, headName...), '0'+version)
+	b = append(append(b, headName...), '0'+headVersion)
 	b = binary.LittleEndian.AppendUint64(b, m.applied)
 	b = binary.LittleEndian.AppendUint64(b, uint64(m.stamp))
 	b = binary.LittleEndian.AppendUint64(b, uint64(m.steady))
 	b = binary.LittleEndian.AppendUint64(b, m.version.Load())
-	if version >= 4 {
-		b = binary.LittleEndian.AppendUint64(b, m.cut)
-	}
-	return producers.appendTo(b, shares)
+	b = binary.LittleEndian.AppendUint64(b, m.cut)
+	return producers.appendTo(b)
 }
 
 // pinned is a raft.FSMSnapshot.

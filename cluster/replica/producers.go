@@ -262,14 +262,9 @@ func recordSize(shares bool) int {
 	return producerRecord
 }
 
-// hasShares says whether any producer has an owner.
-func (t *producerTable) hasShares() bool {
-	return len(t.shares) > 1 || len(t.shares) == 1 && t.shares[shareID{}] == nil
-}
-
 // appendTo writes the table, least recently used first, so that reading it
 // back restores the orders too.
-func (t *producerTable) appendTo(b []byte, shares bool) []byte {
+func (t *producerTable) appendTo(b []byte) []byte {
 	le := binary.LittleEndian
 	b = le.AppendUint32(b, uint32(len(t.byID)))
 	for e := t.all.oldest; e != nil; e = e.links[inTable].newer {
@@ -278,9 +273,7 @@ func (t *producerTable) appendTo(b []byte, shares bool) []byte {
 		b = le.AppendUint64(b, e.highest)
 		b = le.AppendUint64(b, e.seen)
 		b = le.AppendUint64(b, uint64(e.stamp))
-		if shares {
-			b = append(le.AppendUint32(b, e.share.id.owner), byte(e.share.id.purpose))
-		}
+		b = append(le.AppendUint32(b, e.share.id.owner), byte(e.share.id.purpose))
 	}
 	return b
 }

@@ -160,12 +160,12 @@ func TestProducerTableAgainstNaive(t *testing.T) {
 // reread writes a table and reads it back.
 func reread(t *testing.T, table *producerTable) *producerTable {
 	t.Helper()
-	b := table.appendTo(nil, false)
+	b := table.appendTo(nil)
 	again := newProducerTable(table.max, table.ttl)
-	if err := again.readFrom(bytes.NewReader(b[4:]), uint32(len(table.byID)), false); err != nil {
+	if err := again.readFrom(bytes.NewReader(b[4:]), uint32(len(table.byID)), true); err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Equal(again.appendTo(nil, false), b) || !reflect.DeepEqual(len(again.byID), len(table.byID)) {
+	if !bytes.Equal(again.appendTo(nil), b) || !reflect.DeepEqual(len(again.byID), len(table.byID)) {
 		t.Fatal("a table read back is another one")
 	}
 	return again
@@ -174,11 +174,11 @@ func reread(t *testing.T, table *producerTable) *producerTable {
 func TestProducerTableReadIsStrict(t *testing.T) {
 	table := newProducerTable(10, 10)
 	table.record(command.Producer{ID: pid(1), Seq: 1}, shareID{}, 1)
-	b := table.appendTo(nil, false)[4:]
-	if err := newProducerTable(10, 10).readFrom(bytes.NewReader(b), 2, false); err == nil {
+	b := table.appendTo(nil)[4:]
+	if err := newProducerTable(10, 10).readFrom(bytes.NewReader(b), 2, true); err == nil {
 		t.Error("a table cut off was read")
 	}
-	if err := newProducerTable(10, 10).readFrom(bytes.NewReader(append(b, b...)), 2, false); err == nil {
+	if err := newProducerTable(10, 10).readFrom(bytes.NewReader(append(b, b...)), 2, true); err == nil {
 		t.Error("a producer was read twice")
 	}
 }

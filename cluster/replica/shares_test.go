@@ -41,7 +41,7 @@ func TestProducersHaveShares(t *testing.T) {
 		}
 	}
 	known(1, command.ForKey, quiet)
-	if flood(100); known(1, command.ForKey, quiet) || !bytes.HasPrefix(m.appendHead(nil, m.producers), []byte("MUSTREP3")) {
+	if flood(100); known(1, command.ForKey, quiet) {
 		t.Fatal("a group of the older version has shares")
 	}
 
