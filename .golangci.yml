@@ -22,7 +22,7 @@ linters:
   settings:
     misspell:
       locale: UK
-      ignore-rules: [analyze, center, color, flavored, finalize, finalized, finalizes, leveler, serialize, unauthorized] # words of SQL, HTML, HTTP, Arrow and Go, of the terminal, of a standard and of the command line
+      ignore-rules: [analyze, center, color, flavored, finalize, finalized, finalizes, humanize, leveler, serialize, unauthorized] # words of SQL, HTML, HTTP, Arrow and Go, of a library, of the terminal, of a standard and of the command line
     errcheck:
       exclude-functions:
         - (io.Closer).Close

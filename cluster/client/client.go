@@ -215,7 +215,7 @@ func (c *Client) decode(ctx context.Context, r *transport.Request, into any) err
 	if err != nil {
 		return err
 	}
-	defer answer.Close()
+	defer func() { _ = answer.Close() }()
 	if read, ok := into.(func(io.Reader) error); ok {
 		err = read(answer)
 	} else {
