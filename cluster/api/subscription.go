@@ -58,7 +58,7 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	case stmt.Contact != nil:
 		err = x.addAddressOfContact(ctx, batch, stmt, s, sch)
 	case stmt.Where != nil:
-		err = x.addAddressesWhere(ctx, batch, stmt.Where, bind.ChannelAddress(s.Channel), s.Time, sch)
+		err = x.addAddressesWhere(ctx, batch, stmt.Where, bind.ChannelAddress(s.Channel), s, sch)
 	default:
 		err = x.addWrittenAddresses(batch, s, sch)
 	}
@@ -122,6 +122,8 @@ type choiceSubject struct {
 	contact string // empty if the statement names addresses
 	address scalar.Address
 	time    int64 // ms
+	// isUndated says that the contact's own AT is null. Its choice is then stored as under AT NULL.
+	isUndated bool
 }
 
 func newChoiceBatch(stmt *ast.Subscription, s *write.BoundSubscription) *choiceBatch {
@@ -137,11 +139,14 @@ func newChoiceBatch(stmt *ast.Subscription, s *write.BoundSubscription) *choiceB
 }
 
 func (b *choiceBatch) add(contact, address string, time int64) {
-	subject := choiceSubject{contact, scalar.AddressOf([]byte(address)), time}
+	b.addSubject(choiceSubject{contact: contact, address: scalar.AddressOf([]byte(address)), time: time})
+}
+
+func (b *choiceBatch) addSubject(subject choiceSubject) {
 	if subject.address.Key == 0 {
 		b.blank++
 	}
-	if subject.address.Key != 0 || !b.common.IsOfAddress() || b.common.Channels == nil && contact != "" {
+	if subject.address.Key != 0 || !b.common.IsOfAddress() || b.common.Channels == nil && subject.contact != "" {
 		b.subjects = append(b.subjects, subject)
 	}
 }
@@ -161,6 +166,10 @@ func (b *choiceBatch) store(ctx context.Context, record consent.Record) (total c
 			reports[i].Contact = subject.contact
 			reports[i].Time = subject.time
 			reports[i].At = subject.address
+			if subject.isUndated {
+				reports[i].IsUndated = true
+				reports[i].IsLatest = true
+			}
 		}
 		outcome, err := record.Store(ctx, reports)
 		if err != nil {
@@ -273,7 +282,8 @@ func (x *execution) addAddressOfContact(ctx context.Context, batch *choiceBatch,
 	return nil
 }
 
-func (x *execution) addAddressesWhere(ctx context.Context, batch *choiceBatch, where, address ast.Expr, time int64, sch *schema.Schema) error {
+// addAddressesWhere reads all contacts before any choice is stored, so an AT that fails for one of them changes nothing.
+func (x *execution) addAddressesWhere(ctx context.Context, batch *choiceBatch, where, address ast.Expr, s *write.BoundSubscription, sch *schema.Schema) error {
 	opt := x.bindOptions(sch)
 	where, err := bind.Inline(where, sch, opt)
 	if err != nil {
@@ -281,15 +291,46 @@ func (x *execution) addAddressesWhere(ctx context.Context, batch *choiceBatch, w
 	}
 	opt.Params = nil
 	items := []ast.Item{{X: &ast.Name{Parts: []ast.Ident{{Name: "id"}}}}, {X: address}}
+	if s.TimeOfContact != nil {
+		if err := x.refusePersonalTime(s.TimeOfContact, sch, opt); err != nil {
+			return err
+		}
+		items = append(items, ast.Item{X: s.TimeOfContact})
+	}
 	q, err := x.plan(&ast.Select{Items: items, From: ast.Ident{Name: bind.ContactsTable}, Where: where}, sch, opt)
 	if err != nil {
 		return err
 	}
-	return x.node.Select(ctx, q, sch, func(rec arrow.Record) error {
+	var undated uint64
+	err = x.node.Select(ctx, q, sch, func(rec arrow.Record) error {
 		ids, addresses := rec.Column(0).(*array.String), rec.Column(1).(*array.String)
 		for i := range addresses.Len() {
-			batch.add(strings.Clone(ids.Value(i)), addresses.Value(i), time)
+			subject := choiceSubject{contact: strings.Clone(ids.Value(i)), address: scalar.AddressOf([]byte(addresses.Value(i))), time: s.Time}
+			switch {
+			case s.TimeOfContact == nil:
+			case rec.Column(2).IsNull(i):
+				subject.isUndated = true
+				undated++
+			default: // s.Time is the clock, and a future time counts as now
+				subject.time = min(int64(rec.Column(2).(*array.Timestamp).Value(i)), s.Time)
+			}
+			batch.addSubject(subject)
 		}
 		return nil
 	})
+	if err == nil && undated > 0 {
+		x.warnOf(fmt.Sprintf("AT is null for %s, whose refusal therefore counts as made now, and overrides all earlier choices", phrase.Counted(undated, "contact")))
+	}
+	return err
+}
+
+// refusePersonalTime refuses an AT that reads a PERSONAL attribute, whatever the caller's roles. Callers without the role personal may
+// read the times of choices. For them, the mask would also turn each time into null.
+func (x *execution) refusePersonalTime(at ast.Expr, sch *schema.Schema, opt bind.Options) error {
+	q, err := bind.Query(&ast.Select{Items: []ast.Item{{X: at}}, From: ast.Ident{Name: bind.ContactsTable}}, sch, opt)
+	if err != nil || x.masks.of(sch).CheckPlan(q) == nil {
+		return err
+	}
+	return diag.New(diag.Invalid, at.Span(), "AT depends on a PERSONAL attribute, and the times of choices are not masked").
+		WithHint("to publish the times, store them in an attribute that is declared NOT PERSONAL, and use that")
 }

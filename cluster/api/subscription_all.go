@@ -32,7 +32,7 @@ func (x *execution) unsubscribeContacts(ctx context.Context, stmt *ast.Subscript
 			WithHint("name the ADDRESS instead, or add FROM channel")
 	}
 	if stmt.Where != nil {
-		err = x.addAddressesWhere(ctx, batch, stmt.Where, &ast.Literal{Kind: ast.LitText}, s.Time, sch)
+		err = x.addAddressesWhere(ctx, batch, stmt.Where, &ast.Literal{Kind: ast.LitText}, s, sch)
 	} else {
 		var id string
 		id, err = describe.CurrentContact(ctx, x.node, sch, s.Contact, stmt.Contact.Span())

@@ -105,6 +105,23 @@ func (s *Subscription) Words() (verb, preposition string) {
 	return "UNSUBSCRIBE", "FROM"
 }
 
+// TimeMayVary says whether the statement has a condition, and an AT that may read each contact's data. A name may still turn out to be
+// that of a constant.
+func (s *Subscription) TimeMayVary() (reads bool) {
+	if s.Where == nil || s.Time == nil {
+		return false
+	}
+	Walk(s.Time, func(x Expr) bool {
+		switch x.(type) {
+		case *Literal, *Param, *Unary, *Binary, *Paren, *Call, *TryCast, *Case, *Between, *In, *IsNull:
+		default:
+			reads = true
+		}
+		return !reads
+	})
+	return reads
+}
+
 func (*CreateChannel) stmt() {}
 func (*AlterChannel) stmt()  {}
 func (*DropChannel) stmt()   {}

@@ -32,6 +32,9 @@ func MeantAsInQueries(stmt Stmt) (roots []Expr) {
 	case *CreateSegment:
 		return withoutAbsent(s.Where)
 	case *Subscription:
+		if s.TimeMayVary() {
+			return []Expr{s.Where, s.Time}
+		}
 		return withoutAbsent(s.Where)
 	case *ExplainContact:
 		return withoutAbsent(s.Where, s.AsOf)

@@ -86,6 +86,12 @@ func (v *Values) Instant(x ast.Expr, after string) (int64, error) {
 	return m.MS, err
 }
 
+// CheckTime refuses a value that is neither a day nor an instant. after is the word before it, for errors.
+func (v *Values) CheckTime(x ast.Expr, after string) error {
+	_, err := v.b.momentAt(v.b.time(), x, after)
+	return err
+}
+
 // TextColumn returns the file column that e is, if that column is untyped text.
 func (v *Values) TextColumn(e plan.Expr) (names.Column, bool) {
 	if !isFileText(v.b, e) {

@@ -161,6 +161,8 @@ type BoundSubscription struct {
 	Time      int64   // ms
 	Times     []int64 // of each of Addresses
 	IsUndated bool    // AT NULL: the choices were made at some unknown time, and Time is the clock
+	// TimeOfContact is an AT that is evaluated for each contact of the condition. It has no parameters left, and Time is the clock.
+	TimeOfContact ast.Expr
 
 	Effects    Effects
 	Dependents []*schema.Segment // of a dry run: the definitions that read the channel, also through others
@@ -209,6 +211,10 @@ func Subscription(s *ast.Subscription, sch *schema.Schema, opt bind.Options) (*B
 		at = nil
 	}
 	out.Time, err = subscriptionTime(at, sch, opt)
+	if err != nil && s.TimeMayVary() {
+		out.Time = opt.Clock
+		out.TimeOfContact, err = timeOfContact(s, sch, opt)
+	}
 	out.Times = slices.Repeat([]int64{out.Time}, len(out.Addresses))
 	for i := 0; i < len(s.MoreTimes) && err == nil; i++ {
 		out.Times[1+i], err = subscriptionTime(s.MoreTimes[i], sch, opt)
@@ -240,6 +246,29 @@ func checkCopiedRefusals(s *ast.Subscription, sch *schema.Schema) error {
 		return err
 	}
 	return nil
+}
+
+// timeOfContact binds an AT that is no constant, and returns it as a TIMESTAMP. A DATE counts from its start, as a constant one does.
+func timeOfContact(s *ast.Subscription, sch *schema.Schema, opt bind.Options) (ast.Expr, error) {
+	at := s.Time.Span()
+	// A SUBSCRIBE frees everybody at an address, so no contact's null or mistaken time may decide it.
+	if s.Subscribe {
+		return nil, diag.New(diag.Invalid, at, "SUBSCRIBE takes one instant for all contacts").
+			WithHint("write AT '2026-04-01', or put the addresses and their times into a file: SUBSCRIBE FILE 'file' (address = column, time = column)")
+	}
+	x, err := bind.StoredExpression(s.Time, sch, opt, &names.Needs{})
+	if err != nil {
+		return nil, err
+	}
+	opt.Params = nil
+	values, err := bind.OverContact(sch, opt)
+	if err != nil {
+		return nil, err
+	}
+	if err := values.CheckTime(x, "AT"); err != nil {
+		return nil, err
+	}
+	return &ast.TryCast{Strict: true, X: x, Type: ast.TypeName{Name: schema.KindTimestamp.String(), At: at}, At: at}, nil
 }
 
 func subscriptionTime(at ast.Expr, sch *schema.Schema, opt bind.Options) (int64, error) {
