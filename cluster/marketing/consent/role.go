@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 
@@ -81,20 +80,18 @@ func (c *choiceEvents) withoutStored(ctx context.Context, reports []eventReport)
 }
 
 // UnappliedEvents warns of the contacts whom some channels reach although they have a stored event with the role unsubscribed. Each hint
-// has the statement that unsubscribes them. No mask applies. A failure is a warning too, since the caller's change is made.
+// says how to unsubscribe them. No mask applies. A failure is a warning too, since the caller's change is made.
 func (r Record) UnappliedEvents(ctx context.Context, types []schema.EventType, channels []schema.Segment) (warnings []diag.Warning) {
 	for _, ev := range types {
 		if !HasRole(ev) {
 			continue
 		}
 		for _, ch := range channels {
-			w, err := r.choiceEventsOf(&ev, loadedEvents).countUnapplied(ctx, &ch)
+			found, err := r.choiceEventsOf(&ev, loadedEvents).warnOfUnapplied(ctx, &ch)
 			if err != nil {
-				w = new(UncountedEvents(ev.Name, fmt.Sprintf("counting their contacts has failed (%v); declare the role again to retry", err)))
+				found = append(found, UncountedEvents(ev.Name, fmt.Sprintf("counting their contacts has failed (%v); declare the role again to retry", err)))
 			}
-			if w != nil {
-				warnings = append(warnings, *w)
-			}
+			warnings = append(warnings, found...)
 		}
 	}
 	return warnings
@@ -105,45 +102,72 @@ func UncountedEvents(event, hint string) diag.Warning {
 	return diag.Warning{Msg: "events of " + phrase.Name(event) + " that were stored before it had the role unsubscribed stop no mail", Hint: hint}
 }
 
-// countUnapplied returns nil if no contact is concerned.
-func (c *choiceEvents) countUnapplied(ctx context.Context, ch *schema.Segment) (*diag.Warning, error) {
+// warnOfUnapplied is UnappliedEvents for one type and one channel.
+func (c *choiceEvents) warnOfUnapplied(ctx context.Context, ch *schema.Segment) ([]diag.Warning, error) {
 	selector, err := c.selectorFor(ctx, ch.Name)
 	if err != nil {
 		return nil, err
 	}
-	channel := phrase.WholeName(ch.Name)
-	condition := fmt.Sprintf("DID %s AND REACHABLE BY %s", selector, channel)
-	statement := fmt.Sprintf("SELECT last(%s).time, id, concat(%s, '') AS address FROM contacts WHERE %s", selector, phrase.WholeName(ch.Address), condition)
+	// The future ones are counted first, so that none can pass the clock between the two counts and be missed by both.
+	future, err := c.countFuture(ctx, ch, selector)
+	if err != nil {
+		return nil, err
+	}
+	past, err := c.countUnapplied(ctx, ch, selector)
+	return append(past, future...), err
+}
 
+// countFuture warns of the contacts without a refusal whose event is later than the clock. The printed statement cannot see it yet.
+func (c *choiceEvents) countFuture(ctx context.Context, ch *schema.Segment, selector string) ([]diag.Warning, error) {
+	now := c.node.Clock(c.base)
+	statement := fmt.Sprintf("SELECT last(%s).time, id, concat(%s, '') AS address FROM contacts WHERE DID %[1]s SINCE %[3]s AS OF %[4]s",
+		selector, phrase.WholeName(ch.Address), instant(now+1), instant(now+schema.MaxAheadOfClock.Milliseconds()))
 	var concerned uint64
-	var returns []int64 // the times at which the others have subscribed again
-	latest := int64(math.MinInt64)
+	var latest int64
 	table := c.table(ch.Name)
-	err = c.selectRows(ctx, statement, func(row selectedRow) error {
-		lastOptIn := table.Standing(scalar.RecipientOf(row.text("id"), row.text("address"))).Deciding(true)
-		if (lastOptIn.Kind == tables.Subscribe || lastOptIn.IsOptIn() && lastOptIn.Topic == "") && lastOptIn.Time > row.time() {
-			returns = append(returns, lastOptIn.Time)
-			return nil
+	err := c.selectRows(ctx, statement, func(row selectedRow) error {
+		if !table.Refuses(scalar.RecipientOf(row.text("id"), row.text("address"))) {
+			concerned++
+			latest = max(latest, row.time())
 		}
-		concerned++
-		latest = max(latest, row.time())
 		return nil
 	})
 	if err != nil || concerned == 0 {
 		return nil, err
 	}
+	return []diag.Warning{{
+		Msg: fmt.Sprintf("the channel %s has no refusal for %s whose stored event of %s has the role unsubscribed and a time in the future",
+			phrase.Name(ch.Name), phrase.Counted(concerned, "contact"), phrase.Name(c.event.Name)),
+		Hint: "statements do not see such events yet; declare the role again after " + instant(latest),
+	}}, nil
+}
 
-	// With the time of the last event, the statement undoes no later subscription, and counts for no later campaign.
-	at := instant(latest)
-	whom := "them"
-	if undone := slices.DeleteFunc(returns, func(returned int64) bool { return returned > latest }); len(undone) > 0 {
-		whom += fmt.Sprintf(", and %s with a later subscription", phrase.Counted(uint64(len(undone)), "other contact"))
+// countUnapplied returns nil if no contact is concerned.
+func (c *choiceEvents) countUnapplied(ctx context.Context, ch *schema.Segment, selector string) ([]diag.Warning, error) {
+	channel := phrase.WholeName(ch.Name)
+	condition := fmt.Sprintf("DID %s AND REACHABLE BY %s", selector, channel)
+	// With the time of each contact's last event, the printed statement undoes no later subscription, and counts for no later campaign.
+	at := fmt.Sprintf("last(%s).time", selector)
+	statement := fmt.Sprintf("SELECT %s, id, concat(%s, '') AS address FROM contacts WHERE %s", at, phrase.WholeName(ch.Address), condition)
+
+	var concerned uint64
+	table := c.table(ch.Name)
+	err := c.selectRows(ctx, statement, func(row selectedRow) error {
+		lastOptIn := table.Standing(scalar.RecipientOf(row.text("id"), row.text("address"))).Deciding(true)
+		hasReturned := (lastOptIn.Kind == tables.Subscribe || lastOptIn.IsOptIn() && lastOptIn.Topic == "") && lastOptIn.Time > row.time()
+		if !hasReturned {
+			concerned++
+		}
+		return nil
+	})
+	if err != nil || concerned == 0 {
+		return nil, err
 	}
-	return &diag.Warning{
+	return []diag.Warning{{
 		Msg: fmt.Sprintf("the channel %s still reaches %s with a stored event of %s that has the role unsubscribed; only new events become refusals",
 			phrase.Name(ch.Name), phrase.Counted(concerned, "contact"), phrase.Name(c.event.Name)),
-		Hint: fmt.Sprintf("to unsubscribe %s, run: UNSUBSCRIBE CONTACTS WHERE (%s) FROM %s AT %s", whom, condition, channel, at),
-	}, nil
+		Hint: fmt.Sprintf("to unsubscribe them, run: UNSUBSCRIBE CONTACTS WHERE (%s) FROM %s AT %s", condition, channel, at),
+	}}, nil
 }
 
 // selectorFor returns the selector of the events that the role would make refusals for a channel.
