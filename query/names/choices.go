@@ -11,6 +11,16 @@ func IsChoices(sch *schema.Schema, name string) bool {
 	return r.Kind == ChoicesRelation
 }
 
+// ChoicesColumns returns the names of the columns of ChoicesTable, in their order.
+func ChoicesColumns() []string {
+	table := choicesRelation().Table
+	columns := []string{table.Key}
+	for _, c := range table.Columns {
+		columns = append(columns, c.Name)
+	}
+	return columns
+}
+
 // choicesRelation describes the table as a look-up whose key is not unique. No schema has it, and each call returns another Table.
 func choicesRelation() Relation {
 	text, instant, flag := schema.Type{Kind: schema.KindText}, schema.Type{Kind: schema.KindTimestamp}, schema.Type{Kind: schema.KindBool}

@@ -30,7 +30,7 @@ const (
 )
 
 // showContact runs SHOW CONTACT. It lists the attributes that are not null, its other ids, the segments that the contact is in, its
-// objects, its newest events and transitions, and how many older ones there are.
+// objects, its choices, its newest events and transitions, and how many older ones there are.
 func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) error {
 	sch, err := x.Schema()
 	if err != nil {
@@ -59,13 +59,17 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	if !ok {
 		return missingContact(ctx, identities, stmt.ID, id)
 	}
-	// The contact was read whole. Each of the next three steps leaves out what the mask hides.
+	// The contact was read whole. Each of the next four steps leaves out what the mask hides.
 	recorded, err := x.visibleHistory(ctx, sch, id, limit)
 	if err != nil {
 		return err
 	}
 	sets := contactsets.Sets(sch)
 	contacts, err := x.segmentsOf(ctx, sch, sets, []string{id}, 0)
+	if err != nil {
+		return err
+	}
+	choices, err := x.choiceRows(ctx, sch, id)
 	if err != nil {
 		return err
 	}
@@ -80,6 +84,7 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 		rows = append(rows, []any{since(m), "segment", setName(sets[m.Set]), segmentKind(sets[m.Set].Segment)})
 	}
 	rows = append(rows, objectRows(sch, &c, limit)...)
+	rows = append(rows, choices...)
 	rows = append(rows, withTransitions(sch, eventRows(sch, &c), &recorded)...)
 	if c.More > 0 {
 		rows = append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", phrase.Counted(uint64(c.More), "older event"), c.More+len(c.Events))})
