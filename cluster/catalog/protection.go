@@ -6,9 +6,9 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A protection limits who is mailed or what is read: a refusal, a mask, a channel, a pause, a cancellation or a revocation. No restore may undo one.
-// So the command that changes one also logs it for the stores of backups (protection_log.go), and a restore applies those that came
-// after its backup (protection_keep.go).
+// A protection limits who is mailed or what is read: a refusal, a mask, a channel, the role unsubscribed, a pause, a cancellation or a
+// revocation. No restore may undo one. So the command that changes one also logs it for the stores of backups (protection_log.go), and a
+// restore applies those that came after its backup (protection_keep.go).
 
 // SubjectKind says what a protection is about.
 type SubjectKind string
@@ -21,7 +21,7 @@ const (
 	TriggerSubject   SubjectKind = "trigger"
 	CampaignSubject  SubjectKind = "campaign"
 	SourceSubject    SubjectKind = "source"
-	// EventSubject is an event type with the role unsubscribed. A restore only warns of it.
+	// EventSubject is an event type with the role unsubscribed. It is Dropped when it loses that role.
 	EventSubject SubjectKind = "event type"
 	// ErasedTenantSubject has a store delete all protections of the tenant.
 	ErasedTenantSubject SubjectKind = "erased tenant"
@@ -65,6 +65,8 @@ type Protection struct {
 	RescheduledAt int64 `json:"rescheduled_at,omitempty"`
 
 	Meaning schema.Meaning `json:"meaning,omitzero"` // of an event type
+	// TypeIsGone says that the event type was dropped or renamed while it had that Meaning.
+	TypeIsGone bool `json:"type_is_gone,omitempty"`
 
 	Access *Access     `json:"access,omitempty"`
 	Keys   *SourceKeys `json:"keys,omitempty"`

@@ -27,6 +27,8 @@ func (c *Catalog) keepProtection(index uint64, in *Command) error {
 		err = c.keepRefusals(index, in.stamp, now, p)
 	case AttributeSubject:
 		c.keepMask(now, *p.Mask)
+	case EventSubject:
+		c.keepRole(now, p)
 	case ChannelSubject:
 		change := &SegmentChange{Version: now.Version, Segment: p.Definition, Channel: p.Channel}
 		_, err = c.changeSegment(&Command{Op: OpPutSegment, Name: now.Name, Base: now.Base, Change: change})
@@ -98,6 +100,40 @@ func (c *Catalog) keepMask(now *schema.Schema, a schema.Attribute) {
 		next.NextAttr = a.ID + 1
 		next.Attrs = append(next.Attrs, a)
 	}
+	c.replaceSchema(next)
+}
+
+// RoleProperties returns the properties that the role of an event type reads, without ids.
+func (p *Protection) RoleProperties() (props []schema.Property) {
+	if p.Meaning.RoleBy != "" {
+		props = append(props, schema.Property{Name: p.Meaning.RoleBy, Type: schema.Type{Kind: schema.KindText}})
+	}
+	if p.Meaning.IgnoreIf != "" {
+		props = append(props, schema.Property{Name: p.Meaning.IgnoreIf, Type: schema.Type{Kind: schema.KindBool}})
+	}
+	return props
+}
+
+// keepRole gives an event type its role. It adds the type and the role's properties if they are missing; the proposer has checked that
+// they fit.
+func (c *Catalog) keepRole(now *schema.Schema, p *Protection) {
+	next := now.Clone()
+	next.Version++
+	if _, exists := next.Event(p.Name); !exists {
+		next.Events = append(next.Events, schema.EventType{ID: next.NextEvent, Name: p.Name})
+		next.NextEvent++
+	}
+	ev, _ := next.Event(p.Name)
+	for _, prop := range p.RoleProperties() {
+		if _, exists := ev.Prop(prop.Name); !exists {
+			prop.ID = next.NextProp
+			next.NextProp++
+			ev.Props = append(ev.Props, prop)
+		}
+	}
+	ev.Meaning.Role = p.Meaning.Role
+	ev.Meaning.RoleBy = p.Meaning.RoleBy
+	ev.Meaning.IgnoreIf = p.Meaning.IgnoreIf
 	c.replaceSchema(next)
 }
 

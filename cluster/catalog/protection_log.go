@@ -105,7 +105,28 @@ func (c *Catalog) watchProtections(in *Command) (logChanges func()) {
 	if in.Restore != nil {
 		before = c.protections(in.Restore.Replaces)
 	}
-	return func() { c.logProtections(in.stamp, c.baseByID(base), changesBetween(before, c.protections(base))...) }
+	return func() {
+		sch := c.baseByID(base)
+		changes := changesBetween(before, c.protections(base))
+		if sch != nil && c.st.Cluster >= VersionOfSafeDefaults {
+			markGoneTypes(changes, sch)
+		}
+		c.logProtections(in.stamp, sch, changes...)
+	}
+}
+
+// markGoneTypes tells the event types that are gone from those whose role was taken away. A restore that brings such a type back must
+// give it its role.
+func markGoneTypes(changes []Protection, sch *schema.Schema) {
+	for i, p := range changes {
+		if p.Kind != EventSubject {
+			continue
+		}
+		if _, exists := sch.Event(p.Name); !exists {
+			changes[i].Dropped = false
+			changes[i].TypeIsGone = true
+		}
+	}
 }
 
 // changesBetween leaves out the new subjects that protect nothing.

@@ -43,6 +43,7 @@ const (
 func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.hasNewTexts(),
+		c.Protection != nil && c.Protection.Kind == EventSubject && !c.Protection.Dropped,
 		c.Schema != nil && (slices.ContainsFunc(c.Schema.Events, hasRepeatRule) || c.Schema.TracksPersonalValues()),
 		c.Principal != nil && c.Principal.Put != nil && (c.Principal.Put.Limits.CommitEachWrite || c.Principal.Put.Limits.IgnoreLocks):
 		return VersionOfSafeDefaults

@@ -141,7 +141,7 @@ func TestRestoreNamesLaterRolesAndSchedules(t *testing.T) {
 			f.do("CREATE EVENT bye WITH (role = unsubscribed); ALTER CAMPAIGN w SET (at = now() + 9d)")
 			f.do(last)
 			done := f.restore(node.OnlineRestore{Replace: true})
-			f.warns(done, "the event type bye")
+			f.warns(done, "the event type bye keeps the role")
 			f.warns(done, "was rescheduled")
 			if len(done.Resume) > 0 {
 				t.Errorf("the restore offers %q", done.Resume)

@@ -16,8 +16,8 @@
 //  3. Repeat the erasures that the store's ledger has and the restored catalog lacks (replay.go).
 //  4. Delete the ledger's file. Only then do clients and triggers see the data.
 //
-// Refusals, masks, channels, pauses and cancellations outlast a restore too. The stores keep them by tenant (protections_store.go), and
-// step 3 applies those that came after the backup (protections_replay.go).
+// Refusals, masks, channels, the role unsubscribed, pauses and cancellations outlast a restore too. The stores keep them by tenant
+// (protections_store.go), and step 3 applies those that came after the backup (protections_replay.go).
 //
 // One base can also be backed up alone (backup_base.go), and restored into the running cluster (online.go).
 //

@@ -13,7 +13,7 @@ import (
 )
 
 // protector gives a restored base the protections that its tenant got after the backup. Every kind of restore uses it, before anybody
-// sees the base. It may be run again, and never lifts a mask or ends a pause.
+// sees the base. It may be run again, and never lifts a mask, takes a role away or ends a pause.
 type protector struct {
 	*Restorer
 	base schema.BaseID
@@ -91,7 +91,8 @@ func hasChannels(sch *schema.Schema) bool { return sch != nil && len(sch.Channel
 // keep takes protections in their order.
 func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error {
 	later = catalog.MergeProtections(later)
-	// Channels need tables and attributes.
+	// Channels need tables and attributes. Roles come after them: a consent such as NOT DID optout must close its channel if the backup
+	// lacks that type, and not be true of everybody because keepRole has added it without events.
 	steps := []struct {
 		kind catalog.SubjectKind
 		keep func(context.Context, *schema.Schema, catalog.Protection) error
@@ -100,6 +101,7 @@ func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error
 		{catalog.AttributeSubject, pr.keepMask},
 		{catalog.ChannelSubject, pr.keepChannelTable},
 		{catalog.ChannelSubject, pr.keepChannel},
+		{catalog.EventSubject, pr.keepRole},
 		{catalog.SourceSubject, pr.keepKeys},
 	}
 	// A channel that reads another has more Reads than that one, and so comes after it.
@@ -123,19 +125,7 @@ func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error
 	if err := pr.maskLaterNames(ctx, later); err != nil {
 		return err
 	}
-	pr.noteLostRoles(later)
 	return pr.keepStops(ctx, catalog.BySubject(later))
-}
-
-// noteLostRoles includes the dropped ones, since it may be an earlier try of this restore that has dropped them.
-func (pr *protector) noteLostRoles(later []catalog.Protection) {
-	restored := catalog.BySubject(pr.cat.Protections(pr.base))
-	for _, p := range later {
-		if p.Kind == catalog.EventSubject && p.Meaning != restored[p.Subject].Meaning {
-			pr.note("the event type %s has lost the role that it got after the backup (%s), so its new events may unsubscribe nobody; "+
-				"declare the role again before more of them arrive", phrase.Name(p.Name), p.Meaning.Role)
-		}
-	}
 }
 
 func creationOrder(p catalog.Protection) uint64 {
