@@ -12,7 +12,7 @@ type EntryKind uint8
 // The kinds. All but the first have their time in ms in 6 of their 8 last bytes.
 const (
 	ErasedContact EntryKind = iota
-	Tombstone               // the hash is the key of an erased contact's tombstone, masked by the salt
+	Tombstone               // the hash is the key of an erased contact's tombstone, masked by the salt, and then HeldSince
 	Suppressed              // the hash is that of a value which the base refuses from then on
 	Unsuppressed            // and no longer
 	ErasedEarlier           // as ErasedContact, but only in the backups up to its time: later, somebody else had the id
@@ -74,6 +74,22 @@ func (s Salt) NewTombstone(base uint32, key uint64, ms int64) Erasure {
 // TombstoneKey returns the key of an entry of NewTombstone.
 func (s Salt) TombstoneKey(e Erasure) uint64 {
 	return binary.LittleEndian.Uint64(e[4:]) ^ s.tombstoneMask(e.Base())
+}
+
+// heldSinceAt is the offset of the second half of a tombstone's hash. It has HeldSince plus one, or 0, as always before data format 19.
+const heldSinceAt = 4 + 8
+
+// WithHeldSince returns an entry of NewTombstone that has a HeldSince.
+func (e Erasure) WithHeldSince(ms int64) Erasure {
+	binary.LittleEndian.PutUint64(e[heldSinceAt:], uint64(ms)+1)
+	return e
+}
+
+// HeldSince returns, for an entry of NewTombstone, the time in ms before which merges of the id were those of other people than the
+// erased one. It is 0 if there were none.
+func (e Erasure) HeldSince() (ms int64, isKnown bool) {
+	stored := binary.LittleEndian.Uint64(e[heldSinceAt:])
+	return int64(stored - 1), stored != 0
 }
 
 // tombstoneMask keeps who lacks the salt from testing a guess of an id. No contact has the empty id.

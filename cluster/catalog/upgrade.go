@@ -116,8 +116,8 @@ var clusterVersions = []clusterVersion{
 		code: []string{
 			"cluster/catalog/upgrade_texts.go", "cluster/catalog/upgrade_writers.go", "cluster/live/upgrade_correction.go",
 			"cluster/live/upgrade_texts.go", "cluster/node/upgrade_event_ids.go", "cluster/node/upgrade_passive.go",
-			"cluster/node/internal/backups/upgrade_texts.go", "query/bind/upgrade.go", "query/parse/upgrade.go", "query/upgrade/upgrade.go",
-			"query/upgrade/values.go",
+			"cluster/node/internal/backups/upgrade_heirs.go", "cluster/node/internal/backups/upgrade_texts.go", "query/bind/upgrade.go",
+			"query/parse/upgrade.go", "query/upgrade/upgrade.go", "query/upgrade/values.go",
 		},
 	},
 }

@@ -60,7 +60,8 @@ func (er *eraser) serve() {
 type erasure struct {
 	Schema schemaRef
 	IDs    [][]byte
-	// These four are those of Person.
+	// These five are those of Person.
+	HeldSince    map[string]int64
 	Reused       map[string]int64
 	InSystemBase bool
 	SystemRows   []string
@@ -80,6 +81,9 @@ func (n *Node) EraseNow(ctx context.Context, sch *schema.Schema, ids [][]byte) e
 // Person is all that an erasure must reach.
 type Person struct {
 	IDs [][]byte // of deleted contacts
+	// HeldSince has, for some of IDs and Reused, the time in ms before which merges of the id were those of other people. A restore erases
+	// the target of the first merge from then on. It follows no merge of an id that is missing here.
+	HeldSince map[string]int64
 	// Reused has the ids that are somebody else's by now, each with until when it was this person's, in ms. Their contacts stay, except in
 	// older backups.
 	Reused       map[string]int64
@@ -96,7 +100,10 @@ func (n *Node) ErasePerson(ctx context.Context, sch *schema.Schema, p Person) er
 			return err
 		}
 	}
-	e := erasure{Schema: refOf(sch), IDs: p.IDs, Reused: p.Reused, InSystemBase: p.InSystemBase, SystemRows: p.SystemRows, Tombstones: p.Tombstones}
+	e := erasure{
+		Schema: refOf(sch), IDs: p.IDs, HeldSince: p.HeldSince, Reused: p.Reused,
+		InSystemBase: p.InSystemBase, SystemRows: p.SystemRows, Tombstones: p.Tombstones,
+	}
 	if _, err := eraseCall.Call(ctx, n.router, e); err != nil {
 		return n.explainReplaced(ctx, sch, refusal(err))
 	}
@@ -139,7 +146,7 @@ func (er *eraser) eraseHere(ctx context.Context, e erasure) error {
 	// From here on a step that fails does not keep the others from erasing what they can.
 	unrecorded := cmp.Or(er.node.delivery.EraseFromGuards(ctx, sch, e.IDs, held), er.node.keyTombstones(ctx, sch))
 	if !e.Replayed {
-		unrecorded = cmp.Or(unrecorded, er.node.backups.RecordErasure(ctx, sch, e.IDs), er.eraseReused(ctx, sch, e.Reused),
+		unrecorded = cmp.Or(unrecorded, er.node.backups.RecordErasure(ctx, sch, e.IDs, e.HeldSince), er.eraseReused(ctx, sch, e.HeldSince, e.Reused),
 			er.node.backups.RecordTombstones(ctx, sch, e.Tombstones))
 	}
 	// The catalog comes after the feeds: until they are clean, a sender could save the ids there again.
@@ -172,7 +179,7 @@ func (er *eraser) eraseHere(ctx context.Context, e erasure) error {
 }
 
 // eraseReused keeps the old messages, rows and backups of an erased person from coming back under ids that others have taken.
-func (er *eraser) eraseReused(ctx context.Context, sch *schema.Schema, heldUntil map[string]int64) error {
+func (er *eraser) eraseReused(ctx context.Context, sch *schema.Schema, heldSince, heldUntil map[string]int64) error {
 	if len(heldUntil) == 0 {
 		return nil
 	}
@@ -182,7 +189,7 @@ func (er *eraser) eraseReused(ctx context.Context, sch *schema.Schema, heldUntil
 		tombstones.Times = append(tombstones.Times, until)
 	}
 	_, err := er.node.Write(ctx, sch, &change.Change{Parts: []change.Part{tombstones}}, Batch{})
-	return cmp.Or(err, er.node.backups.RecordReused(ctx, sch, heldUntil))
+	return cmp.Or(err, er.node.backups.RecordReused(ctx, sch, heldSince, heldUntil))
 }
 
 // eraseFromSystemBase deletes the last rows that name a person, and cleans the shards of the system base.
@@ -191,7 +198,7 @@ func (er *eraser) eraseFromSystemBase(ctx context.Context, sch *schema.Schema, e
 	if system == nil {
 		return fsm.ErrBaseDropped
 	}
-	if err := er.node.backups.RecordErasure(ctx, system, e.IDs); err != nil {
+	if err := er.node.backups.RecordErasure(ctx, system, e.IDs, nil); err != nil {
 		return err
 	}
 	for page := range slices.Chunk(e.SystemRows, erasedIDsPerCommand) {

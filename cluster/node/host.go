@@ -106,6 +106,22 @@ func (h host) Write(ctx context.Context, sch *schema.Schema, part change.Part) e
 	})
 }
 
+func (h host) Texts(ctx context.Context, sch *schema.Schema, ids []string, attrs ...schema.AttrID) (map[string][]string, error) {
+	texts := map[string][]string{}
+	err := h.n.Scalars(ctx, sch, ids, attrs, func(i int, values []Scalar) {
+		row := make([]string, len(values))
+		for k, v := range values {
+			row[k] = v.S
+		}
+		texts[ids[i]] = row
+	})
+	return texts, err
+}
+
+func (h host) Known(ctx context.Context, sch *schema.Schema, ids []string) ([]bool, error) {
+	return h.n.Known(ctx, sch, ids)
+}
+
 func (h host) MarkContacts(ctx context.Context, sch *schema.Schema, attr schema.AttrID) error {
 	return h.n.markContacts(ctx, h.n.newest(sch), attr)
 }

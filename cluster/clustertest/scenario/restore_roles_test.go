@@ -21,7 +21,7 @@ func TestRestoreKeepsTheRoleUnsubscribed(t *testing.T) {
 		}
 		f.do("CREATE EVENT created WITH (role = unsubscribed); CREATE EVENT brief WITH (role = unsubscribed)")
 		f.do("ALTER EVENT widened WITH (role = 'unsubscribed: out, spam'); ALTER EVENT lacking ADD (kind TEXT, machine BOOL)")
-		f.do("ALTER EVENT lacking WITH (role_by = kind, ignore_if = machine, role = 'opened: open; unsubscribed: spam')")
+		f.do("ALTER EVENT lacking WITH (role_by = kind, ignore_if = machine, role = 'opened: open;unsubscribed: spam')")
 		f.backUpBase("") // it compacts the ledger
 		f.do("DROP EVENT gone; DROP EVENT brief; RENAME EVENT old_name TO new_name")
 		f.do("ALTER EVENT mistaken WITH (role = none); ALTER EVENT removed WITH (role = none)")

@@ -24,6 +24,8 @@ type Forgotten struct {
 	wereAliases bool
 	// bare has the ids of leaveBareTombstones, with their times in ms.
 	bare map[string]int64
+	// otherHolders has, for an erasure, the rows by which one of the ids has led to somebody else.
+	otherHolders []row
 }
 
 // Forget retires the aliases of some contacts, and deletes their visitors and parked messages. The aliases and the addresses get the given
@@ -70,6 +72,12 @@ func (r Registry) Forget(ctx context.Context, contacts []string, addresses Addre
 	}
 	if err := r.store(ctx, f.system, retired); err != nil {
 		return f, err
+	}
+
+	if tombstone == change.LastingTombstone {
+		if f.otherHolders, err = r.findOtherHolders(ctx, &f); err != nil {
+			return f, err
+		}
 	}
 
 	// 2. Delete the aliases from the base. A visitor whose merge is unfinished still has events, and the others need the tombstone.

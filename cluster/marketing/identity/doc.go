@@ -17,6 +17,7 @@
 //   - An alias that a deletion takes away is retired first: it routes nothing any more, but a later erasure still finds it (deletion.go).
 //   - An erasure removes the aliases last, so it can be repeated after any failure. Only keyed hashes remain: tombstones, suppressions and the
 //     ledger of backups.
+//   - An erasure tells the ledger which holder of each id it means, so a restore can follow that person's merges, and no others (heirs.go).
 //
 // A system base from before data format 14 has no keys and no retired aliases. The first write adds their attributes.
 package identity

@@ -12,6 +12,7 @@ import (
 func (r Registry) Erase(ctx context.Context, f Forgotten, existed bool) error {
 	ids := slices.Concat(f.contacts, f.unusedAliases())
 	person := node.Person{Reused: f.reusedAliases(r.node.Clock(r.base)), Tombstones: f.bare}
+	person.HeldSince = f.heldSince(person.Reused)
 	for _, id := range ids {
 		person.IDs = append(person.IDs, []byte(Key(id).Tombstone()))
 	}

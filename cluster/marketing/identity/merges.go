@@ -16,7 +16,7 @@ import (
 // Merge is the record of a contact that was merged into another. All times are in ms.
 type Merge struct {
 	Into string `json:"-"`
-	At   int64  `json:"at"`
+	At   int64  `json:"at"` // restores read it too
 	// Redirects says that the messages of sources from before At go to the target. It is false for a changed primary key: the topic has
 	// delivered all records of the old row, and any further one is about a new row, however old its time is.
 	Redirects bool `json:"-"`

@@ -13,7 +13,7 @@
 //
 //  1. Write a data folder from the backup, with the store's ledger beside it and the marker last (restore_*.go). No node runs yet.
 //  2. At the first start, branch the feeds: transition numbers after the backup may have been handed out before (restorer.go).
-//  3. Repeat the erasures that the store's ledger has and the restored catalog lacks (replay.go).
+//  3. Repeat the erasures that the store's ledger has and the restored catalog lacks (replay.go, replay_heirs.go).
 //  4. Delete the ledger's file. Only then do clients and triggers see the data.
 //
 // Refusals, masks, channels, the role unsubscribed, pauses and cancellations outlast a restore too. The stores keep them by tenant

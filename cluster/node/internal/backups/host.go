@@ -52,6 +52,10 @@ type Host interface {
 
 	// Write applies one part of a change to a base, and returns when it is durable.
 	Write(ctx context.Context, sch *schema.Schema, part change.Part) error
+	// Texts returns some TEXT attributes of contacts, by their ids. It leaves out the ids that no contact has. A null is "".
+	Texts(ctx context.Context, sch *schema.Schema, ids []string, attrs ...schema.AttrID) (map[string][]string, error)
+	// Known says for each id whether a contact has it.
+	Known(ctx context.Context, sch *schema.Schema, ids []string) ([]bool, error)
 	// MarkContacts adds all contacts of a base to the set of members with a hidden attribute.
 	MarkContacts(ctx context.Context, sch *schema.Schema, attr schema.AttrID) error
 	// EraseAgain removes deleted contacts from all disks, and adds nothing to the ledger.

@@ -31,15 +31,15 @@ func (n *localNode) addToBackups(ctx context.Context, more catalog.Backups) erro
 }
 
 // RecordErasure enters contacts into the ledger, once their groups are rid of them. Each also gets an entry for its tombstone,
-// which a backup needs even if it is older than the contact.
-func (k *Keeper) RecordErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+// which a backup needs even if it is older than the contact. heldSince has the backup.Erasure.HeldSince of the ids for which it is known.
+func (k *Keeper) RecordErasure(ctx context.Context, sch *schema.Schema, ids [][]byte, heldSince map[string]int64) error {
 	hasTombstones := !catalog.IsAnnex(sch.Name)
 	return k.Record(ctx, func(salt backup.Salt) (entries backup.Ledger) {
 		for _, id := range ids {
 			entry := salt.NewErasure(uint32(sch.LedgerID()), id)
 			entries = append(entries, entry[:]...)
 			if hasTombstones {
-				entry = salt.NewTombstone(uint32(sch.LedgerID()), change.TombstoneKey(id), k.host.Clock(sch))
+				entry = tombstoneOfErased(salt, sch, string(id), k.host.Clock(sch), heldSince)
 				entries = append(entries, entry[:]...)
 			}
 		}
@@ -48,17 +48,25 @@ func (k *Keeper) RecordErasure(ctx context.Context, sch *schema.Schema, ids [][]
 }
 
 // RecordReused is RecordErasure for ids that were an erased person's only until some times, in ms.
-func (k *Keeper) RecordReused(ctx context.Context, sch *schema.Schema, heldUntil map[string]int64) error {
+func (k *Keeper) RecordReused(ctx context.Context, sch *schema.Schema, heldSince, heldUntil map[string]int64) error {
 	base := uint32(sch.LedgerID())
 	return k.Record(ctx, func(salt backup.Salt) (entries backup.Ledger) {
 		for id, until := range heldUntil {
 			erasure := backup.NewEntry(backup.ErasedEarlier, base, salt.Hash(base, []byte(id)), until)
-			tombstone := salt.NewTombstone(base, change.TombstoneKey([]byte(id)), until)
+			tombstone := tombstoneOfErased(salt, sch, id, until, heldSince)
 			entries = append(entries, erasure[:]...)
 			entries = append(entries, tombstone[:]...)
 		}
 		return entries
 	})
+}
+
+func tombstoneOfErased(salt backup.Salt, sch *schema.Schema, id string, ms int64, heldSince map[string]int64) backup.Erasure {
+	tombstone := salt.NewTombstone(uint32(sch.LedgerID()), change.TombstoneKey([]byte(id)), ms)
+	if since, isKnown := heldSince[id]; isKnown {
+		return tombstone.WithHeldSince(since)
+	}
+	return tombstone
 }
 
 // RecordTombstones enters the tombstones of ids that no contact has had, with their times in ms.

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -220,9 +221,9 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 	if err := o.adoptUnfinishedErasures(ctx); err != nil {
 		return err
 	}
-	change := catalog.RestoreChange{Replaces: o.replaces}
+	step := catalog.RestoreChange{Replaces: o.replaces}
 	if o.replaces != 0 && o.isComplete() {
-		change.FrozenAt = o.original.Version
+		step.FrozenAt = o.original.Version
 	}
 	if err := o.keepStoredProtections(ctx); err != nil {
 		return err
@@ -245,13 +246,13 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 				return err
 			}
 		}
-		change.LedgerBytes = seen
-		change.Defined = o.cat.ProtectionLog().Defined // before the protections are read
+		step.LedgerBytes = seen
+		step.Defined = o.cat.ProtectionLog().Defined // before the protections are read
 		if err := o.protector.keep(ctx, o.presentProtections()); err != nil {
 			return err
 		}
 		o.publishedAt = o.member.Clock()
-		if err := o.propose(ctx, catalog.OpPublishRestore, change); !errors.Is(err, catalog.ErrStale) {
+		if err := o.propose(ctx, catalog.OpPublishRestore, step); !errors.Is(err, catalog.ErrStale) {
 			return err
 		}
 		later = nil
@@ -274,7 +275,7 @@ func (o *onlineRestore) adoptUnfinishedErasures(ctx context.Context) error {
 	for i, id := range contacts {
 		ids[i] = []byte(id)
 	}
-	if err := o.eraseAgain(ctx, o.target, ids); err != nil {
+	if err := o.eraseAgain(ctx, o.target, ids, change.LastingTombstone); err != nil {
 		return err
 	}
 	return o.host.BeginErasure(ctx, o.target, contacts)
@@ -285,12 +286,12 @@ func (o *onlineRestore) replay(ctx context.Context, later backup.Ledger) error {
 		return err
 	}
 	entries := byBase(later)
-	warning, err := o.describeHeirs(ctx, o.target, o.source.from.Salt, entries[o.source.base.LedgerID()])
+	note, err := o.eraseHeirs(ctx, o.target, o.source.from.Salt, entries[o.source.base.LedgerID()])
 	if err != nil {
 		return err
 	}
-	if warning != "" {
-		o.protector.note("%s", warning)
+	if note != "" {
+		o.protector.note("%s", note)
 	}
 	for _, b := range o.bases() {
 		if err := o.replayEntries(ctx, b.to, o.source.from.Salt, entries[b.from.LedgerID()]); err != nil {

@@ -46,12 +46,12 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 	}
 	entries := byBase(later)
 	for _, sch := range rs.cat.Bases() {
-		warning, err := rs.describeHeirs(ctx, sch, salt, entries[sch.LedgerID()])
+		note, err := rs.eraseHeirs(ctx, sch, salt, entries[sch.LedgerID()])
 		if err != nil {
 			return err
 		}
-		if warning != "" {
-			rs.cfg.Logger.Warn(warning, "base", sch.Name)
+		if note != "" {
+			rs.cfg.Logger.Warn(note, "base", sch.Name)
 		}
 	}
 	for _, sch := range rs.cat.Bases() {
@@ -91,7 +91,7 @@ func (rs *Restorer) replayEntries(ctx context.Context, sch *schema.Schema, salt 
 	if len(q.Hashes) == 0 {
 		return nil
 	}
-	if err := rs.replayIn(ctx, sch, q); err != nil {
+	if err := rs.replayIn(ctx, sch, q, change.LastingTombstone); err != nil {
 		return fmt.Errorf("erase the contacts of base %s that were erased after the backup: %w", rs.cat.ShownName(sch), err)
 	}
 	return nil
@@ -154,7 +154,7 @@ func (rs *Restorer) replayTombstones(ctx context.Context, sch *schema.Schema, sa
 
 // replayIn repeats the erasures of one base. In a system base, where sources keep the aliases of visitors, it also erases the aliases
 // that name an erased contact. The ledger lacks those that no longer did when the contact was erased.
-func (rs *Restorer) replayIn(ctx context.Context, sch *schema.Schema, q erasedQuery) error {
+func (rs *Restorer) replayIn(ctx context.Context, sch *schema.Schema, q erasedQuery, tombstone change.Tombstone) error {
 	ids, err := rs.findErased(ctx, sch, q)
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (rs *Restorer) replayIn(ctx context.Context, sch *schema.Schema, q erasedQu
 		// Visitors whose merges were not finished go first, because a replay that is begun again finds them by their aliases.
 		visitors := slices.DeleteFunc(slices.Clone(aliases), func(id []byte) bool { return !catalog.IsVisitor(string(id)) })
 		if len(visitors) > 0 {
-			if err := rs.eraseAgain(ctx, of, visitors); err != nil {
+			if err := rs.eraseAgain(ctx, of, visitors, tombstone); err != nil {
 				return err
 			}
 		}
@@ -175,15 +175,15 @@ func (rs *Restorer) replayIn(ctx context.Context, sch *schema.Schema, q erasedQu
 		slices.SortFunc(ids, bytes.Compare)
 		ids = slices.CompactFunc(ids, bytes.Equal)
 	}
-	return rs.eraseAgain(ctx, sch, ids)
+	return rs.eraseAgain(ctx, sch, ids, tombstone)
 }
 
-func (rs *Restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte) error {
+func (rs *Restorer) eraseAgain(ctx context.Context, sch *schema.Schema, ids [][]byte, tombstone change.Tombstone) error {
 	for some := range slices.Chunk(ids, erasuresAtOnce) {
 		part := &change.Delete{}
-		if !catalog.IsAnnex(sch.Name) {
+		if tombstone != change.NoTombstone && !catalog.IsAnnex(sch.Name) {
 			// The tombstones get the ids of the messages that the backup has, and keep the times that the ledger has given them.
-			part.Tombstone = change.LastingTombstone
+			part.Tombstone = tombstone
 			part.Times = make([]int64, len(some))
 		}
 		for _, id := range some {

@@ -93,9 +93,6 @@ func (pr *protector) foresee(ctx context.Context, sch *schema.Schema, erasures [
 		pr.note("it was erased after the backup, and the first start erases it again")
 		return nil
 	}
-	if pr.cat.Annex(sch.Base) != nil && slices.ContainsFunc(erasures, erasesContact) {
-		pr.note("if the backup has a later erased id merged into another contact, that contact keeps its data; the log of the first start names it")
-	}
 	// Refusals may be many, and cause no note.
 	return pr.keep(ctx, slices.DeleteFunc(later, func(p catalog.Protection) bool { return p.Kind == catalog.RefusalsSubject }))
 }

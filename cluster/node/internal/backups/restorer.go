@@ -34,7 +34,6 @@ const (
 	branchCall       rpc.GroupCall[none, none]            = "branch-feeds"
 	findErasedCall   rpc.GroupCall[erasedQuery, [][]byte] = "find-erased"
 	findAliasesCall  rpc.GroupCall[erasedQuery, [][]byte] = "find-aliases"
-	findHeirsCall    rpc.GroupCall[erasedQuery, [][]byte] = "find-heirs"
 )
 
 // restoredName is a file in a folder that was made of a backup, until the restore is complete.
