@@ -1,0 +1,3 @@
+package backups
+
+import _ "github.com/musterdb/muster/storage/testnet"
