@@ -70,6 +70,9 @@ func (v *View) WriteTime(attr schema.AttrID, row uint32) (time int64, ok bool) {
 	return intAt(v.AttrChunks(attr|hiddenColumn), row)
 }
 
+// OrderedSince returns since when the shard notes write times, in ms, or 0 if it does not. A value without one was written before.
+func (v *View) OrderedSince() int64 { return v.orderedSince }
+
 // WritePosition returns the position of the message that last wrote or cleared an attribute of the contact in a row, or 0.
 func (v *View) WritePosition(attr schema.AttrID, row uint32) int64 {
 	position, _ := intAt(v.AttrChunks(attr|positionsColumn), row)

@@ -87,7 +87,7 @@ func (m *mapping) messagesOf(p mappedPart) change.Messages {
 
 // authorships marks messages as those of the preset's provider, whose null says only that it knows no value.
 func (m *mapping) authorships(times []int64) []int64 {
-	author := xxh3.HashString(m.src.Options[optionPreset])
+	author := m.author()
 	now := m.Now()
 	positions := make([]int64, len(times))
 	for i, time := range times {
@@ -95,6 +95,8 @@ func (m *mapping) authorships(times []int64) []int64 {
 	}
 	return positions
 }
+
+func (m *mapping) author() uint64 { return xxh3.HashString(m.src.Options[optionPreset]) }
 
 // positionsOf returns the positions of some rows, or nil if none has one. A redirected row loses its own, which is that of another key.
 func positionsOf(rows []row) (positions []int64) {

@@ -11,10 +11,14 @@ import (
 // A shop's consent shares its attribute with the answers that a person has given elsewhere:
 //
 //   - A no replaces anything. Without a date, it is as old as the first record that has it.
-//   - A yes replaces another answer once a record shows that it is news.
+//   - A yes with a date replaces only an older answer (preset_opt_in.go). One without a date replaces another answer once a record shows
+//     that it is news.
 //   - "Never asked" replaces only the shop's own answer.
 
-func (k *knownField) noteConsent(field preset.ProfileField) {
+func (k *knownField) noteConsent(field preset.ProfileField, version int64) {
+	if field.Consent.Reason == preset.Unsubscribed {
+		k.RefusedAt = max(k.RefusedAt, min(field.GivenAt, version))
+	}
 	k.State = field.Consent.Reason
 	k.IsUndatedOptOut = k.IsUndatedOptOut || field.IsUndatedOptOut
 	if !isNoAnswer(field) {

@@ -38,6 +38,8 @@ type knownField struct {
 	Answer          string `json:"a,omitempty"` // the latest state that was one, until a state that is none has been written
 	MayBeWithheld   bool   `json:"w,omitempty"` // it is the first value, and was old in every message so far
 	IsUndatedOptOut bool   `json:"u,omitempty"` // some message has brought it as one
+	FormerSeen      int64  `json:"e,omitempty"` // the version of the newest message with an earlier value
+	RefusedAt       int64  `json:"r,omitempty"` // the provider's date of the latest opt-out that had one, ms
 }
 
 // knownProfile has the fields by their names.
@@ -73,11 +75,15 @@ func (r *profileReport) note(profile knownProfile) {
 		case !isKnown && field.Change == preset.Unchanged:
 			known.Hash = hash
 		case hash != known.Hash:
-			known = knownField{Hash: hash, Since: r.version, Pending: true, Former: cmp.Or(known.Former, known.Hash), Answer: known.Answer}
-			known.MayBeWithheld = !isKnown && field.IsOld
+			earlier := known
+			known = knownField{Hash: hash, Since: r.version, Pending: true, Former: cmp.Or(earlier.Former, earlier.Hash)}
+			if field.Consent != nil {
+				known.Answer, known.FormerSeen, known.RefusedAt = earlier.Answer, earlier.Seen, earlier.RefusedAt
+				known.MayBeWithheld = !isKnown && field.IsOld
+			}
 		}
 		if field.Consent != nil && hash == known.Hash {
-			known.noteConsent(field)
+			known.noteConsent(field, r.version)
 		}
 		known.Seen = r.version
 		profile[field.Name] = known
@@ -106,7 +112,7 @@ func (r *profileReport) opOf(field preset.ProfileField) change.Op {
 		return change.OpSkip
 	case r.isYesTakenBack(field):
 		return change.OpSkip
-	case field.Change == preset.Changed, isCurrent && known.Pending, isCurrent && known.MayBeWithheld && !field.IsOld:
+	case field.Change == preset.Changed, isCurrent && known.Pending, isCurrent && known.MayBeWithheld && !field.IsOld && field.GivenAt == 0:
 		return change.OpSet
 	case field.Change != preset.Unchanged && r.version <= known.Since: // late or repeated, which the shard decides by its time
 		return change.OpSet
@@ -170,6 +176,9 @@ func (w *presetWrite) keepChangedFields(ctx context.Context) error {
 			}
 			if mapped.contact == r.msg.firstID { // a refusal also has rows for other contacts
 				r.restrict(w.sch, attributes, upsert, i, stored)
+				if err := w.keepLaterAnswers(ctx, r, attributes, upsert, i); err != nil {
+					return err
+				}
 			}
 			r.skipLifted(w.sch, upsert, i)
 		}

@@ -5,8 +5,10 @@ type ProfileField struct {
 	Name   string
 	Value  string // is only compared with that of other records
 	Change Change
-	// IsOld says that the value may be from long before the record, so another writer may know better.
+	// IsOld says that the value has no date, and may be from long before the record, so another writer may know better.
 	IsOld bool
+	// GivenAt is the provider's own date of a consent, in ms, or 0.
+	GivenAt int64
 	// Consent is nil for other fields. Its Reason is the provider's state, which may be no answer.
 	Consent *Choice
 	// IsUndatedOptOut says that Consent has the time of a record that may only repeat it.

@@ -113,9 +113,6 @@ func shopifyCustomer(t *translation, who Person, at time.Time, r value, row keys
 	addShopifyConsent(m, shopifySMS.State, sms, Choice{Address: r.at("phone").text(), IsPhone: true}, isAboutConsent)
 }
 
-// repeatedAfter is the age from which a consent cannot be what a record was sent for.
-const repeatedAfter = 24 * time.Hour
-
 // addShopifyConsent adds a consent to the profile, and completes its choice. Every record of a customer repeats the consent, so an opt-in
 // counts only with its own time.
 func addShopifyConsent(m *Message, name string, consent value, c Choice, isAboutConsent bool) {
@@ -124,7 +121,7 @@ func addShopifyConsent(m *Message, name string, consent value, c Choice, isAbout
 		return
 	}
 	given := milliseconds(consent.at("consent_updated_at").instant())
-	field := ProfileField{Name: name, Value: state.text() + "/" + strconv.FormatInt(given, 10), Consent: &c}
+	field := ProfileField{Name: name, Value: state.text() + "/" + strconv.FormatInt(given, 10), Consent: &c, GivenAt: given}
 	c.Reason = strings.ToLower(state.text())
 	c.Time = cmp.Or(given, m.Version)
 	switch {
@@ -136,7 +133,7 @@ func addShopifyConsent(m *Message, name string, consent value, c Choice, isAbout
 		m.Choices = append(m.Choices, c)
 	}
 	if c.Reason == Subscribed || IsNeverAsked(c.Reason) {
-		field.IsOld = given == 0 && !isAboutConsent || given != 0 && m.Version-given > repeatedAfter.Milliseconds()
+		field.IsOld = given == 0 && !isAboutConsent
 	}
 	m.Profile = append(m.Profile, field)
 }

@@ -25,6 +25,8 @@ type Contact struct {
 	MessageIDs []uint64                    // of its last messages, the oldest first
 	Nulls      []storage.DatedNull
 
+	OrderedSince int64 // as storage.View.OrderedSince
+
 	Hash          uint64 // covers everything that the shard stores for the contact; for change.Delete
 	SchemaVersion uint64 // the shard's version; reading with an older schema may omit data
 }
@@ -97,6 +99,7 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 			c.Groups[a.ID] = note
 		}
 	}
+	c.OrderedSince = v.OrderedSince()
 	c.MessageIDs = v.MessageIDs(row)
 	c.Nulls = v.Nulls(row)
 
