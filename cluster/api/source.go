@@ -115,10 +115,6 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	for _, apart := range channelsApartFrom(ch, old, sch, x.policy(sch).Mask) {
 		x.addWarning(apart)
 	}
-	startsCopying := old == nil || old.Options[catalog.OptionCopyOptOuts] != ""
-	if copies := source.UndeclaredCopies(stmt, ch.Definition); copies != nil && startsCopying {
-		x.addWarning(*copies)
-	}
 	did := "replaced"
 	if old == nil {
 		// If another statement creates the source meanwhile, this one must fail. A replacement keeps the old key, so the key in this

@@ -103,6 +103,9 @@ func (c *Catalog) abortRestore(r *Restoring) {
 func (c *Catalog) installRestore(index uint64, r Restoring) error {
 	staged := NewKnowing(c.newest)
 	err := staged.Restore(bytes.NewReader(r.Staged))
+	if c.st.Cluster >= VersionOfSafeDefaults {
+		staged.migrateShops()
+	}
 	s := staged.shareOf(r.Base)
 	if s == nil {
 		return diag.New(diag.Internal, diag.Span{}, "the definitions of the restored base cannot be read: %v", err)

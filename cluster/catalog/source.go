@@ -74,9 +74,6 @@ const RecordPrefix = "_record."
 // OptionKeyFormat says how the keys of a topic are written.
 const OptionKeyFormat = "key_format"
 
-// OptionCopyOptOuts says whether a shop's opt-out is copied to the other contacts at its address. It is stored only if it is false.
-const OptionCopyOptOuts = "copy_opt_outs"
-
 // Source is a way by which rows come into a base without a login. One that was handed out is never changed, only replaced.
 type Source struct {
 	ID   uint64        `json:"id"` // the index of the command that created it

@@ -112,8 +112,12 @@ var clusterVersions = []clusterVersion{
 	{
 		version: 15, format: 19,
 		changes: "loads, sources and definitions are safe by default; stored texts are rewritten so that they keep their meaning",
-		migrate: (*Catalog).migrateWriters,
+		migrate: func(c *Catalog) {
+			c.migrateWriters()
+			c.migrateShops()
+		},
 		code: []string{
+			"cluster/catalog/upgrade_shops.go", "cluster/node/upgrade_shops.go",
 			"cluster/catalog/upgrade_texts.go", "cluster/catalog/upgrade_writers.go", "cluster/live/upgrade_correction.go",
 			"cluster/live/upgrade_texts.go", "cluster/node/upgrade_event_ids.go", "cluster/node/upgrade_passive.go",
 			"cluster/node/internal/backups/upgrade_heirs.go", "cluster/node/internal/backups/upgrade_texts.go", "query/bind/upgrade.go",

@@ -46,13 +46,16 @@ func TestShopFollowsItsExport(t *testing.T) {
 		}
 	}
 	p.chooses(2, 1, "new@x.example", "unsubscribed", 2)
-	p.chooses(2, 2, "b@x.example", "subscribed", 2)
+	// Only an opt-in since the source's creation is known to be later than the export's opt-outs.
+	later := int(time.Now().Unix()) - firstSecond + 1
+	p.ahead.Store(2000)
+	p.chooses(later, 2, "b@x.example", "subscribed", later)
 	p.chooses(2, 3, "c@x.example", "subscribed", 2)
 	p.chooses(2, 4, "d@x.example", "not_subscribed", 2)
 	p.chooses(2, 5, "e@x.example", "subscribed", -2*day)
 	p.shopify(3, "customers/update", `"id":3,"email":"moved@x.example"`)
 	p.stripe(4, "customer.created", `"id":"cus_1","email":"b@x.example","name":"Bo"`)
-	p.chooses(5, 2, "b2@x.example", "subscribed", 2)
+	p.chooses(later+1, 2, "b2@x.example", "subscribed", later)
 	p.stripeUpdate(6, `"email":"bills@x.example"`, `"email":"b@x.example"`)
 	p.is(`SELECT id, "Email", "Accepts Mail", REACHABLE BY mail FROM contacts ORDER BY id`, `1,new@x.example,false,false
 2,b2@x.example,true,true

@@ -35,6 +35,7 @@ func (n *Node) raiseCatalog(ctx context.Context, version uint64) error {
 	}
 	if err == nil && before < catalog.VersionOfSafeDefaults && version >= catalog.VersionOfSafeDefaults {
 		n.logChangedDefinitions()
+		n.logPausedTriggers()
 	}
 	return err
 }

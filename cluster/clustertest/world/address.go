@@ -80,10 +80,9 @@ func (w *world) mayBeOwn(p *person, r *choice, by time.Time) bool {
 }
 
 // mayInherit proves the cause of inheritedRefusal: the person had the address when the shop reported another customer's opt-out there,
-// and the option or the channel was not declared.
+// and the channel was not declared yet.
 func (w *world) mayInherit(p *person, r *choice) bool {
-	isCopied := !w.has(uncopiedOptOuts) || w.cameBeforeChannel(r)
-	return r.way == byShop && isCopied && w.hadWhenRefused(p, r)
+	return r.way == byShop && w.cameBeforeChannel(r) && w.hadWhenRefused(p, r)
 }
 
 func (w *world) hadWhenRefused(p *person, r *choice) bool {

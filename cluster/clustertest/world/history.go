@@ -14,24 +14,18 @@ const (
 
 // Settings are the features that hold for a whole history.
 const (
-	wideSpread      = "wide-spread"       // the base has four shards, and not one
-	lateChannel     = "late-channel"      // people act before the channel is declared
-	oldGuests       = "old-guests"        // half of the people have bought as guests before
-	ownConsent      = "own-consent"       // the channel's consent is a column of the export, and not the shop's own attribute
-	contactScope    = "contact-scope"     // a false consent blocks only its own contact
-	uncopiedOptOuts = "uncopied-opt-outs" // the shop's source has copy_opt_outs = false
-	lateMessages    = "late-messages"     // providers hold messages back
-	slowProvider    = "slow-provider"     // the mail provider takes seconds to answer
-	flakyProvider   = "flaky-provider"    // the mail provider fails, also after it has taken a mail
-	invoicesWithID  = "invoices-with-id"  // the event type declares the invoices' key, and not each COPY
+	wideSpread     = "wide-spread"      // the base has four shards, and not one
+	lateChannel    = "late-channel"     // people act before the channel is declared
+	oldGuests      = "old-guests"       // half of the people have bought as guests before
+	ownConsent     = "own-consent"      // the channel's consent is a column of the export, and not the shop's own attribute
+	contactScope   = "contact-scope"    // a false consent blocks only its own contact
+	lateMessages   = "late-messages"    // providers hold messages back
+	slowProvider   = "slow-provider"    // the mail provider takes seconds to answer
+	flakyProvider  = "flaky-provider"   // the mail provider fails, also after it has taken a mail
+	invoicesWithID = "invoices-with-id" // the event type declares the invoices' key, and not each COPY
 )
 
-// firstSettings are drawn before the steps, and laterSettings after them, so that a new one leaves the steps of the committed seeds alone.
-var (
-	firstSettings = []string{wideSpread, lateChannel, oldGuests, ownConsent, lateMessages, slowProvider, flakyProvider, invoicesWithID, contactScope}
-	laterSettings = []string{uncopiedOptOuts}
-	settings      = slices.Concat(firstSettings, laterSettings)
-)
+var settings = []string{wideSpread, lateChannel, oldGuests, ownConsent, lateMessages, slowProvider, flakyProvider, invoicesWithID, contactScope}
 
 // hastyResume is a setting that only saved histories have: after a restore, the operator does not wait until all nodes are ready.
 const hastyResume = "hasty-resume"
@@ -139,7 +133,7 @@ type step struct {
 // few facts would outlast the restores.
 func Draw(seed uint64, nodes int) History {
 	random := rand.New(rand.NewPCG(seed, 0))
-	h := History{Nodes: nodes, Seed: seed, settings: drawSettings(random, firstSettings)}
+	h := History{Nodes: nodes, Seed: seed, settings: drawSettings(random)}
 	urn := drawActions(random)
 	var s step
 	burst := 0
@@ -163,12 +157,11 @@ func Draw(seed uint64, nodes int) History {
 		}
 		h.steps = append(h.steps, s)
 	}
-	h.settings = append(h.settings, drawSettings(random, laterSettings)...)
 	return h
 }
 
-func drawSettings(random *rand.Rand, among []string) (drawn []string) {
-	for _, setting := range among {
+func drawSettings(random *rand.Rand) (drawn []string) {
+	for _, setting := range settings {
 		if random.IntN(5) < 2 {
 			drawn = append(drawn, setting)
 		}

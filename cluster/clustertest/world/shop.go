@@ -66,9 +66,6 @@ func (w *world) openShop() {
 		w.run(statement)
 	}
 	for _, s := range sources {
-		if s.name == shopify && w.has(uncopiedOptOuts) {
-			s.definition = strings.TrimSuffix(s.definition, ")") + ", copy_opt_outs = false)"
-		}
 		w.secrets[s.name] = secretInAnswer.FindString(w.run("CREATE SOURCE " + s.name + " " + s.definition))
 	}
 	w.secrets[analyst] = secretInAnswer.FindString(w.run("CREATE TOKEN " + analyst + " ROLES read, export ON " + shopBase))

@@ -49,6 +49,7 @@ func (s *Spec) defaultUnmatched(sch *schema.Schema) string {
 func explicitOptions(d *catalog.SourceDefinition) map[string]string {
 	options := map[string]string{}
 	maps.Copy(options, d.Options)
+	delete(options, catalog.FormerOptionCopyOptOuts) // it is stored until the upgrade is final, but no statement takes it
 	if d.FindsBy != "" {
 		options[optionUnmatched] = unmatchedOf(d)
 	}

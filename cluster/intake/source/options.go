@@ -57,7 +57,6 @@ const (
 	optionPreset      = "preset"
 	optionContactKey  = "contact_key"
 	optionChannel     = "channel"
-	optionCopyOptOuts = catalog.OptionCopyOptOuts
 	optionSignature   = "signature"
 	optionSecret      = "secret"
 
@@ -91,7 +90,7 @@ var secretOptions = []string{optionPassword, optionSecret, broker.OptionRegistry
 // optionsOf has the names of the options of each kind.
 var optionsOf = map[catalog.SourceKind][]string{
 	catalog.Tracking: {OptionOrigins, optionAnonymous, OptionContext, optionRate, optionAttributes, optionEvents, optionProperties, optionParked, optionOrder, OptionAddress, optionIDs},
-	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate, optionPreset, optionContactKey, optionChannel, optionCopyOptOuts, optionSignature, optionSecret}),
+	catalog.Webhook:  slices.Concat(recordOptions, []string{optionRate, optionPreset, optionContactKey, optionChannel, optionSignature, optionSecret}),
 	catalog.Kafka:    slices.Concat(recordOptions, []string{OptionBegin, OptionPaused, optionOnDelete, optionOnKeyChange, catalog.OptionKeyFormat}, ast.BrokerOptions, registryOptions),
 }
 
@@ -136,7 +135,7 @@ func Define(stmt *ast.CreateSource, old *catalog.Source, sch *schema.Schema, opt
 	if err != nil || stmt.Into == nil {
 		return d, cmp.Or(err, checkAddress(d, sch))
 	}
-	if err := cmp.Or(keepSecrets(stmt, d, old), checkProvider(stmt, d), checkChannel(stmt, d, sch), checkCopyOptOuts(stmt, d)); err != nil {
+	if err := cmp.Or(keepSecrets(stmt, d, old), checkProvider(stmt, d), checkChannel(stmt, d, sch)); err != nil {
 		return nil, err
 	}
 	spec, err := newSpec(stmt, d)
@@ -274,7 +273,7 @@ func checkSetting(kind catalog.SourceKind, s write.Setting) (expected string) {
 		return unless(s.Values[0] == envelopeOf[kind], envelopeOf[kind])
 	case OptionBegin:
 		return oneOf(catalog.FromStart, catalog.FromNow)
-	case OptionPaused, optionCopyOptOuts:
+	case OptionPaused:
 		return oneOf("true", "false")
 	case optionAnonymous:
 		d, err := calendar.ParseDuration(s.Values[0])

@@ -80,7 +80,9 @@ func (o *onlineRestore) describeTriggers(done *RestoredBase) {
 	triggers := o.source.cat.Triggers(o.source.base.Base)
 	inBackup := catalog.BySubject(o.source.cat.Protections(o.source.base.Base))
 	for _, t := range triggers {
-		if subject := senderOf(o.source.cat, t); !inBackup[subject].Paused {
+		if now := o.cat.Trigger(o.target.Base, t.Name); now != nil && now.IsPausedForCopiedOptOuts() {
+			done.warn("the trigger %s is %s", phrase.Name(t.Name), now.Reason)
+		} else if subject := senderOf(o.source.cat, t); !inBackup[subject].Paused {
 			o.offerResume(done, subject)
 		}
 		if position, err := watch.ParsePosition(t.Position); err == nil && position.Listing() && !o.isComplete() {

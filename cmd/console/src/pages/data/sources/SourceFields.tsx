@@ -115,20 +115,7 @@ export function PresetFields({
         />
       )}
       {contact?.by && <Creating {...fields} />}
-      {provider.id === 'shopify' && <CopyingOptOuts {...fields} />}
     </>
-  );
-}
-
-function CopyingOptOuts({ definition, onChange }: FieldsProps) {
-  const copies = definition.options.copy_opt_outs !== 'false';
-  return (
-    <div>
-      <Checkbox isSelected={copies} onChange={(isOn) => onChange(withSetting(definition, 'copy_opt_outs', String(isOn)))}>
-        An opt-out unsubscribes everybody who shares the address
-      </Checkbox>
-      <p className="muted small">Untick this if all your mail goes by a channel, which blocks the others only until they move.</p>
-    </div>
   );
 }
 

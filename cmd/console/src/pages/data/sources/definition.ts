@@ -65,7 +65,6 @@ export function definitionOf(row: Row): Definition | undefined {
 export function blankDefinition(provider: Provider, name: string): Definition {
   const blank = { provider, name, into: provider.into, mapping: [], where: '', options: {}, isSigned: false };
   if (provider.family === 'tracking') return blank;
-  if (provider.id === 'shopify') return { ...blank, options: { preset: provider.id, copy_opt_outs: 'true' } };
   return provider.family === 'webhook' ? { ...blank, mapping: ['*', arrival] } : { ...blank, options: { preset: provider.id } };
 }
 
