@@ -86,7 +86,8 @@ class Server:
         """Runs a client under GNU time, whose child does not start with the memory of this process."""
         self.began = time.monotonic()
         usage = self.folder / "usage"
-        done = subprocess.run([harness.tool("time"), "-o", usage, "-f", "%M", "timeout", str(3 * SECONDS), *command], capture_output=True, text=True, errors="replace", cwd=self.folder)
+        timed = [harness.tool("time"), "-o", usage, "-f", "%M", "timeout", str(3 * SECONDS), *command]
+        done = subprocess.run(timed, capture_output=True, text=True, errors="replace", cwd=self.folder)
         self.client_mib = int(usage.read_text().split()[-1]) >> 10
         return done.stderr if done.returncode != 0 else ""
 
@@ -170,7 +171,8 @@ def workbook(markup: str) -> bytes:
         archive.writestr("[Content_Types].xml", '<Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types"/>')
         archive.writestr("_rels/.rels", leads_to("officeDocument", "xl/workbook.xml"))
         archive.writestr("xl/_rels/workbook.xml.rels", leads_to("worksheet", "worksheets/sheet1.xml"))
-        archive.writestr("xl/workbook.xml", f'<workbook xmlns="{main}" xmlns:r="{relations}"><sheets><sheet name="s" sheetId="1" r:id="r1"/></sheets></workbook>')
+        sheets = '<sheets><sheet name="s" sheetId="1" r:id="r1"/></sheets>'
+        archive.writestr("xl/workbook.xml", f'<workbook xmlns="{main}" xmlns:r="{relations}">{sheets}</workbook>')
         archive.writestr("xl/worksheets/sheet1.xml", f'<worksheet xmlns="{main}"><sheetData>{rows}</sheetData>{markup}</worksheet>')
     return out.getvalue()
 
@@ -223,7 +225,7 @@ CASES: list[tuple[str, int, Callable[[Server, int], str]]] = [
     ("COPY: CSV field", MIB, lambda s, n: s.copy("f.csv", b"id,t\na," + b"x" * n + b"\n")),
     ("COPY: CSV columns", 4096, lambda s, n: s.copy("f.csv", wide_csv(n), "(id = id)")),
     ("COPY: JSON line", 16 * MIB, lambda s, n: s.copy("f.ndjson", numbers(n), "(id = id)")),
-    ("COPY: JSON elements under each", MIB, lambda s, n: s.copy("f.ndjson", b'{"list":[' + b'{"id":"a"},' * n + b"null]}", "(id = list.id) WITH (each = 'list')")),
+    ("COPY: elements under each", MIB, lambda s, n: s.copy("f.ndjson", b'{"list":[' + b'{"id":"a"},' * n + b"null]}", "(id = list.id) WITH (each = 'list')")),
     ("COPY: workbook's levels", 128, lambda s, n: s.copy("f.xlsx", workbook("<a>" * n + "</a>" * n))),
     ("COPY: workbook's attributes", 65_536, lambda s, n: s.copy("f.xlsx", workbook("<a " + " ".join(f'a{i}=""' for i in range(n)) + "/>"))),
     ("PostgreSQL: message", 8 * MIB, lambda s, n: s.psql("SELECT 1" + ",1" * (n // 2))),
