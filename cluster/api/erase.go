@@ -182,6 +182,9 @@ func (x *execution) eraseBase(ctx context.Context, stmt *ast.Drop) error {
 	return x.to.Message(droppedMessage(stmt) + " and erased")
 }
 
+// StoreLacksErasure is the reason of the error for an erasure that is done on the server, and has not reached every store of backups.
+const StoreLacksErasure diag.Reason = "STORE_LACKS_ERASURE"
+
 // checkStoresHaveErasures ends a statement that erases, and fails it if a restore could still bring the data back. It does not name the
 // store, since a caller who may erase need not be an operator.
 func (x *execution) checkStoresHaveErasures(ctx context.Context) error {
@@ -190,7 +193,7 @@ func (x *execution) checkStoresHaveErasures(ctx context.Context) error {
 	}
 	return diag.New(diag.Conflict, diag.Span{}, "the data is erased on the server, but the erasure has not reached every store of backups, "+
 		"and a restore from such a store would bring it back").
-		WithHint("muster admin status names the store, and says what to do")
+		WithHint("muster admin status names the store, and says what to do").Because(StoreLacksErasure)
 }
 
 // suppressAndDelete is deleteAndErase that first suppresses the contacts' values of some attributes. It returns the names of those that

@@ -120,6 +120,10 @@ func (w *world) isWorthRepeating(err error, firstAttempt, latestAttempt time.Tim
 	if slices.ContainsFunc(w.rollbacks, func(r *rollback) bool { return r.overlaps(latestAttempt.Add(-time.Second), time.Now()) }) {
 		return true
 	}
+	// The operator's backup and forgetting, which end this error, follow a restore.
+	if strings.Contains(err.Error(), `"STORE_LACKS_ERASURE"`) {
+		return len(w.rollbacks) > 0
+	}
 	return answer.status == http.StatusConflict && time.Since(firstAttempt) < 2*time.Second
 }
 

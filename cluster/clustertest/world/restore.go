@@ -88,6 +88,10 @@ func (t turn) restoreServer() bool {
 		}
 		// The manual asks for this: until then the new server does not write its erasures to the store.
 		t.backUp()
+		for _, store := range t.storesOfMoves {
+			// The backup may be older than the move, and not know its store.
+			_, _ = t.try(backupRequest("/v1/backups/forget", fmt.Sprintf(`{"store":%q}`, store)))
+		}
 		t.awaitReadiness()
 		return nil
 	})
@@ -157,6 +161,7 @@ func (t turn) reshard() bool {
 	defer t.interrupt()()
 	t.setFrozen(true)
 	frozen := t.backUpTo(fmt.Sprint("move", t.newID()))
+	t.storesOfMoves = append(t.storesOfMoves, frozen.store)
 	// The manual's steps name no backup. An id would ask for the writes since to be discarded.
 	frozen.id = ""
 	restore := frozen.restoreRequest(fmt.Sprintf(`"replace":true,"spread":%d`, pick(t.random, []int{1, 4})))

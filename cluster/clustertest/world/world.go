@@ -43,12 +43,13 @@ type world struct {
 	campaigns        []*mailing
 	mails            []*mail
 
-	masked     fact
-	lastBackup *storedBackup
-	rollbacks  []*rollback
-	freezes    []*period // from the acknowledgement until the thaw was sent
-	freezing   []*period // from when a freeze was sent until its thaw was acknowledged
-	shortages  []*period // of disk or quota
+	masked        fact
+	lastBackup    *storedBackup
+	storesOfMoves []string
+	rollbacks     []*rollback
+	freezes       []*period // from the acknowledgement until the thaw was sent
+	freezing      []*period // from when a freeze was sent until its thaw was acknowledged
+	shortages     []*period // of disk or quota
 	// interruptions are the periods in which a request of Muster or to it may have been cut off.
 	interruptions []*period
 
