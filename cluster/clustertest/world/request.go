@@ -121,7 +121,7 @@ func (w *world) isWorthRepeating(err error, firstAttempt, latestAttempt time.Tim
 		return true
 	}
 	// The operator's backup and forgetting, which end this error, follow a restore.
-	if strings.Contains(err.Error(), `"STORE_LACKS_ERASURE"`) {
+	if strings.Contains(answer.body, `"STORE_LACKS_ERASURE"`) {
 		return len(w.rollbacks) > 0
 	}
 	return answer.status == http.StatusConflict && time.Since(firstAttempt) < 2*time.Second
