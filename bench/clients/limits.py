@@ -86,7 +86,7 @@ class Server:
         """Runs a client under GNU time, whose child does not start with the memory of this process."""
         self.began = time.monotonic()
         usage = self.folder / "usage"
-        timed = [harness.tool("time"), "-o", usage, "-f", "%M", "timeout", str(3 * SECONDS), *command]
+        timed = [str(harness.tool("time")), "-o", str(usage), "-f", "%M", "timeout", str(3 * SECONDS), *command]
         done = subprocess.run(timed, capture_output=True, text=True, errors="replace", cwd=self.folder)
         self.client_mib = int(usage.read_text().split()[-1]) >> 10
         return done.stderr if done.returncode != 0 else ""
