@@ -221,6 +221,17 @@ func (s *Session) checkSingling(where ast.Expr, sch *schema.Schema, opt bind.Opt
 	return s.policy(sch).CheckSingling(q)
 }
 
+// refusePersonalTime refuses an AT that reads a PERSONAL attribute, whatever the caller's roles. Callers without the role personal may
+// read the times of choices. For them, the mask would also turn each time into null.
+func (x *execution) refusePersonalTime(at ast.Expr, sch *schema.Schema, opt bind.Options) error {
+	q, err := bind.Query(&ast.Select{Items: []ast.Item{{X: at}}, From: ast.Ident{Name: bind.ContactsTable}}, sch, opt)
+	if err != nil || x.masks.of(sch).CheckPlan(q) == nil {
+		return err
+	}
+	return diag.New(diag.Invalid, at.Span(), "AT depends on a PERSONAL attribute, and the times of choices are not masked").
+		WithHint("to publish the times, store them in an attribute that is declared NOT PERSONAL, and use that")
+}
+
 // rewriteRows is Node.Rewrite, after a check that the caller may run the plan.
 func (s *Session) rewriteRows(ctx context.Context, to node.Store, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (node.Written, error) {
 	if err := s.policy(sch).Permit(q); err != nil {
