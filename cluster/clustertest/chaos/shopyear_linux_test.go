@@ -261,10 +261,11 @@ func (y *shopYear) loseEverything() {
 	y.noteDelayed()
 	y.club.settle()
 	store := filepath.Join(y.c.dir, "backups")
-	y.untilTaken("the backup", func(p *process) error {
+	backUp := func(p *process) error {
 		_, err := p.run("admin", "backup", "--to", store)
 		return err
-	})
+	}
+	y.untilTaken("the backup", backUp)
 	for _, s := range doomed {
 		if !s.erased {
 			s.erase()
@@ -275,6 +276,7 @@ func (y *shopYear) loseEverything() {
 	y.awaitMails()
 	y.c.restoreFolders(store)
 	start(y.c.nodes...)
+	y.untilTaken("the backup after the restore", backUp) // without it, no erasure would reach the store
 	y.resumeRestored()
 	y.send("lost", withoutOffers)
 	y.club.sendAtOnce("club_lost")
