@@ -17,9 +17,12 @@ var (
 		`"(elapsed_ms|clock)":[0-9.]+`,
 		`[0-9][0-9.,]* ([nµm]?s|rows a second)\b`, // of EXPLAIN ANALYZE
 		`(process,[a-z ]+|\bbytes,),\d+`,          // memory
+		`,(kept answers|total),"",\d+`,            // these include caches
 	}, "|"))
 	// proposal matches the declaration that nearly every repeated load proposes. To list it as intended would hide all other notes.
 	proposal = regexp.MustCompile(`(?m)^ *` + proposalText + `\n|,"` + proposalText + `"|"` + proposalText + `",|^"rows":"\w+"\n`)
+	// eventCache matches the row of SHOW STORAGE that is there once live segments have filled their cache in the background.
+	eventCache = regexp.MustCompile(`(?m)^\w+,live segments,events by contact,\d+\n`)
 	// clockTime matches a time of day with parts of a second. Examples write none, so it comes from the clock.
 	clockTime = regexp.MustCompile(`\d\d:\d\d:\d\d\.\d+`)
 	// demoTime matches any time of day. The history of the demo ends at the second in which its server starts.
@@ -30,6 +33,7 @@ var (
 func (in *instance) mask(text string) string {
 	text = strings.ReplaceAll(text, in.dir, "…")
 	text = proposal.ReplaceAllString(text, "")
+	text = eventCache.ReplaceAllString(text, "")
 	return in.maskClock(perRun.ReplaceAllString(text, "…"))
 }
 
