@@ -1,6 +1,6 @@
 module github.com/musterdb/muster/bench/clients/adbcgo
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/apache/arrow-adbc/go/adbc v1.12.0

@@ -1,3 +1,3 @@
 module github.com/musterdb/muster/cluster/client/go
 
-go 1.26
+go 1.27

@@ -1,6 +1,6 @@
 module github.com/musterdb/muster/bench/clients/sdks/gosdk
 
-go 1.26.0
+go 1.27.0
 
 require github.com/segmentio/analytics-go/v3 v3.3.0
 
