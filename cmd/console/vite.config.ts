@@ -13,13 +13,11 @@ export default defineConfig({
     outDir: '../../cluster/httpd/console/built/site',
     emptyOutDir: true,
     target: 'es2022',
+    // The first with light-dark(). For older ones it is rewritten, and then ignores the color-scheme of a part of the page.
+    cssTarget: ['chrome123', 'firefox120', 'safari17.5'],
     assetsInlineLimit: 0, // the Content-Security-Policy allows no data: URLs
     reportCompressedSize: false,
-    rollupOptions: {
-      onwarn(warning, warn) {
-        if (warning.code !== 'MODULE_LEVEL_DIRECTIVE') warn(warning); // "use client" means nothing here
-      },
-    },
+    rolldownOptions: { checks: { moduleLevelDirective: false } }, // "use client" means nothing here
   },
   server: { host: '127.0.0.1', proxy: proxyTo(process.env.MUSTER_URL ?? 'http://127.0.0.1:7070') },
   test: { include: ['src/**/*.test.ts'], isolate: false, fileParallelism: false, testTimeout: 120_000 },

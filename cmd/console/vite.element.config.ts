@@ -1,5 +1,5 @@
 import { defineConfig, mergeConfig, type Plugin } from 'vite';
-import site from './vite.config';
+import site from './vite.config.ts';
 
 /** The element has its styles in its script, for its shadow root. */
 const onlyTheScript: Plugin = {

@@ -50,7 +50,7 @@ function readRow(tree: Expression): draft.Row {
 
 function guessRow(x: Expression): draft.Row | undefined {
   if (!isObject(x)) return undefined;
-  if (!('type' in x)) return 'name' in x ? blank.test(operand(x), 'true') : undefined;
+  if (!('type' in x) || x.type === undefined) return 'name' in x ? blank.test(operand(x), 'true') : undefined;
   switch (x.type) {
     case 'not':
       if (is(x.x, 'in_segment')) return { ...membership(x.x), relation: 'not in' };
@@ -116,14 +116,14 @@ function test(x: Extract<Expression, { type: string }>): draft.Test | undefined 
 /** Returns the digits of a number without a sign, or "" for anything else. */
 function digits(x: Expression | undefined): string {
   if (typeof x === 'number') return String(x);
-  return isObject(x) && 'number' in x ? x.number : '';
+  return (isObject(x) && 'number' in x && x.number) || '';
 }
 
 /** A count of the tree. The encoder leaves out a zero. */
 const count = (n: number | string | undefined): string => (typeof n === 'string' ? n : digits(n ?? 0));
 
 function duration(x: Expression | undefined): draft.Duration | undefined {
-  const [, amount, unit] = (isObject(x) && !('type' in x) && 'duration' in x && /^([\d.]+)([a-z]+)$/.exec(x.duration)) || [];
+  const [, amount, unit] = (isObject(x) && !('type' in x) && 'duration' in x && /^([\d.]+)([a-z]+)$/.exec(x.duration ?? '')) || [];
   return amount !== undefined && unit !== undefined && durationUnits.has(unit) ? { amount, unit } : undefined;
 }
 
