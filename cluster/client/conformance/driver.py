@@ -6,7 +6,7 @@ import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict
-from datetime import date, datetime, timezone
+from datetime import UTC, date, datetime
 from decimal import Decimal
 from http.client import HTTPConnection
 from typing import Any
@@ -29,7 +29,7 @@ def native(value: Any) -> Any:
         case ["float", digits]:
             return float(digits)
         case ["time", ms]:
-            return datetime.fromtimestamp(int(ms) / 1000, timezone.utc)
+            return datetime.fromtimestamp(int(ms) / 1000, UTC)
     return value
 
 

@@ -86,7 +86,7 @@ def serve(*flags: str) -> Iterator[Server]:
 
 
 class Mailbox(Handler):
-    server: "Driver"
+    server: Driver
 
     def do_GET(self) -> None:
         """Gives a browser its page, and the compiled client and driver."""

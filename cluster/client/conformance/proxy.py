@@ -64,7 +64,7 @@ class Seen:
 class Exchange(Handler):
     """One request. Each has a connection of its own, because libraries send again by themselves on one that was used before."""
 
-    server: "Proxy"
+    server: Proxy
     body: bytes
 
     def do_OPTIONS(self) -> None:

@@ -17,10 +17,6 @@ def duration(text):
     return int(text[: -len(unit)]) * UNITS[unit]
 
 
-def instant(text):
-    return datetime.datetime.fromisoformat(text.replace("Z", "+00:00"))
-
-
 def typed(kind, cell):
     """Brings a cell, whatever its program made of it, to one value of its kind."""
     if cell is None:
@@ -38,7 +34,7 @@ def typed(kind, cell):
     if kind == "DATE":
         return datetime.date.fromisoformat(cell) if text else cell
     if kind == "TIMESTAMP":
-        cell = instant(cell) if text else cell
+        cell = datetime.datetime.fromisoformat(cell) if text else cell
         return cell if cell.tzinfo else cell.replace(tzinfo=datetime.timezone.utc)
     if kind == "SET":
         return sorted(json.loads(cell) if text else cell)

@@ -101,7 +101,7 @@ class Client:
         path = f"{self._base_path()}/{path}?{urlencode(query)}"
         return Writer(self._transport, path, self._silence, batch_rows, linger, on_rejected, on_note)
 
-    def watch(self, segments: str | Sequence[str], position: str | None = None, *, fields: Sequence[str] = ()) -> Generator[WatchLine, None, None]:
+    def watch(self, segments: str | Sequence[str], position: str | None = None, *, fields: Sequence[str] = ()) -> Generator[WatchLine]:
         """Yields who enters and leaves live segments, and progress marks. It connects when the first line is asked for.
 
         position: that of the last line that was handled, "start" for the members first, or None for what happens from then on.
@@ -115,7 +115,7 @@ class Client:
         for node in self._transport.nodes.all:
             node.server.close()
 
-    def __enter__(self) -> "Client":
+    def __enter__(self) -> Client:
         return self
 
     def __exit__(self, *_: object) -> None:

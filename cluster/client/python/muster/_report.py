@@ -21,7 +21,7 @@ class Totals:
     rejected: int = 0
     erased: int = 0  # rows of erased contacts, which were left out
 
-    def plus(self, answer: Mapping[str, Any]) -> "Totals":
+    def plus(self, answer: Mapping[str, Any]) -> Totals:
         return Totals(**{name: count + answer.get(name, 0) for name, count in asdict(self).items()})
 
 

@@ -48,11 +48,7 @@ def decode_object(text: bytes) -> dict[str, Any] | None:
     return document if isinstance(document, dict) else None
 
 
-def timestamp(text: str) -> datetime:
-    return datetime.fromisoformat(text.replace("Z", "+00:00"))
-
-
-CONVERSIONS: dict[str, Callable[[Any], object]] = {"FLOAT": float, "DECIMAL": Decimal, "TIMESTAMP": timestamp, "DATE": date.fromisoformat}
+CONVERSIONS: dict[str, Callable[[Any], object]] = {"FLOAT": float, "DECIMAL": Decimal, "TIMESTAMP": datetime.fromisoformat, "DATE": date.fromisoformat}
 
 
 def decode_cell(cell: object, column_type: str) -> object:

@@ -10,7 +10,7 @@ from urllib.parse import urlencode
 from ._errors import MusterError, server_error
 from ._nodes import Node
 from ._transport import Request, Retries, TemporaryError, Transport, read_document, refusal
-from ._values import decode_object, timestamp
+from ._values import decode_object
 
 MARKS_EVERY = 5  # seconds between the server's progress marks
 
@@ -32,7 +32,7 @@ class WatchLine:
     stalled: list[str]  # the segments that cannot go on
 
 
-def follow(transport: Transport, path: str, position: str | None, silence: float) -> Generator[WatchLine, None, None]:
+def follow(transport: Transport, path: str, position: str | None, silence: float) -> Generator[WatchLine]:
     retries = Retries(transport)
     while True:
         request = Request(f"{path}&{urlencode({'from': position})}" if position else path, silence, marks_every=MARKS_EVERY)
@@ -51,7 +51,7 @@ def follow(transport: Transport, path: str, position: str | None, silence: float
                 raise failure.error from None
 
 
-def read_lines(transport: Transport, node: Node, request: Request) -> Generator[WatchLine, None, None]:
+def read_lines(transport: Transport, node: Node, request: Request) -> Generator[WatchLine]:
     """Yields the whole lines of one connection, and always ends with an error."""
     with transport.attempt(node, request) as response:
         if response.status != 200:
@@ -72,12 +72,12 @@ def parse_line(text: bytes) -> WatchLine:
     return WatchLine(
         transition=line.get("transition", "progress"),
         position=line["position"],
-        at=timestamp(line["at"]) if "at" in line else None,
+        at=datetime.fromisoformat(line["at"]) if "at" in line else None,
         segment=line.get("segment", ""),
         contact=line.get("contact"),
         initial=line.get("initial", False),
         cause=line.get("cause", ""),
-        due=timestamp(line["due"]) if "due" in line else None,
+        due=datetime.fromisoformat(line["due"]) if "due" in line else None,
         silent=line.get("silent", False),
         fields=line.get("fields") or {},
         stalled=line.get("stalled", []),

@@ -124,7 +124,7 @@ class Writer:
             self._closed, self._failure = True, None  # a failure from before gets another try
             return self.flush()
 
-    def __enter__(self) -> "Writer":
+    def __enter__(self) -> Writer:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -62,7 +62,7 @@ interface NodeProcess {
 export function sender(ca = ""): Send {
   if (ca && !ca.includes("-----BEGIN CERTIFICATE-----")) throw new TypeError("ca has no certificate; give the text of ca.crt, not its path");
   const builtin = (globalThis as { process?: NodeProcess }).process?.getBuiltinModule;
-  if (ca && !builtin) throw new TypeError("ca needs Node 20.16 or later; a browser trusts the authorities in its own settings");
+  if (ca && !builtin) throw new TypeError("ca works only in Node; a browser trusts the authorities in its own settings");
   if (!builtin) return sendWithFetch;
   return async (url, request) => {
     const { body, onConnecting, ...options } = request;
