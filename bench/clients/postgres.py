@@ -25,8 +25,10 @@ from harness import CACHE, HERE, Skipped, install, serve, tool
 
 CLIENTS = HERE / "pg"
 OLDEST_JDBC, NEWEST_JDBC = "42.2.29", "42.7.15"
-NODE_PACKAGES = ["pg@8.23.1", "playwright-core@1.64.1"]
-NODE_ORMS = ["pg@8.23.1", "prisma@7.10.1", "@prisma/client@7.10.1", "@prisma/adapter-pg@7.10.1", "sequelize@6.37.8", "typeorm@0.3.28"]
+NODE_PACKAGES = ["pg@8.23.1", "playwright-core@1.66.1"]
+NODE_ORMS = ["pg@8.23.1", "prisma@7.10.1", "@prisma/client@7.10.1", "@prisma/adapter-pg@7.10.1", "sequelize@6.37.8", "typeorm@1.1.4"]
+# connectorx and the pandas that Superset needs have no build for Python 3.15, and dbt does not start on it.
+OLDER_PYTHONS = {"python-frames": "python3.14", "superset": "python3.11", "dbt": "python3.11"}
 TIMEOUT = 900  # seconds for one client; Superset takes minutes to set itself up
 CONTACTS = 500
 Settings = dict[str, str]
@@ -186,7 +188,7 @@ def python(name: str) -> str:
     """Returns an interpreter that has pg/NAME.txt."""
     interpreter = CACHE / name / "bin" / "python"
     if not interpreter.exists():
-        install(sys.executable, "-m", "venv", name)
+        install(tool(OLDER_PYTHONS[name]) if name in OLDER_PYTHONS else sys.executable, "-m", "venv", name)
     install(str(interpreter), "-m", "pip", "install", "--quiet", "--disable-pip-version-check", "-r", str(CLIENTS / f"{name}.txt"))
     return str(interpreter)
 

@@ -5,6 +5,7 @@ import sys
 from collections.abc import Callable
 from datetime import UTC, date, datetime
 from decimal import Decimal
+from functools import partial
 from typing import Any
 from uuid import UUID
 
@@ -105,7 +106,8 @@ def with_django() -> None:
     writes("delete", lambda: contacts.get(id="w1").delete())
     writes("delete many", lambda: ours.exclude(age=3).delete())
     check("keys", lambda: sorted(connection.introspection.get_constraints(connection.cursor(), "pet").items()))
-    check("relations", lambda: connection.introspection.get_relations(connection.cursor(), "purchase"))
+    relations = partial(connection.introspection.get_relations, connection.cursor(), "purchase")
+    check("relations", lambda: {column: (key, table, str(on_delete)) for column, (key, table, on_delete) in relations().items()})
 
 
 def with_sqlalchemy(driver: str) -> None:
