@@ -1,6 +1,6 @@
 # Muster. `make demo` opens a shell on a made-up shop, `make test` passes the tests; both need Go, git and make alone.
 # `make help` prints the comments that begin with ##, which every target has, and with ALL=1 the headings that begin with ##@.
-# Where Node 20 or newer is, the program also gets its web console.
+# Where Node 26 or newer is, the program also gets its web console.
 GO       ?= go
 PKGS     ?= ./...
 FUZZTIME ?= 60s
@@ -52,7 +52,7 @@ build:            ## builds ./muster, static and stripped; includes the web cons
 	$(GO) build -ldflags='-s -w -X main.commit=$(COMMIT)$(if $(AS_VERSION), -X main.version=$(AS_VERSION))' -o '$(PROGRAM)' ./cmd/muster
 
 build-console:    ## a step of build: the web console, or a note that it is left out
-	@$(MAKE) -s console 2>/dev/null || echo "The web console is left out: it needs Node 20 or newer and npm's registry; make console says what is missing."
+	@$(MAKE) -s console 2>/dev/null || echo "The web console is left out: it needs Node 26 or newer and npm's registry; make console says what is missing."
 
 # With -e, go list does not mind that the embedded files are being written.
 build-packages:   ## a step of build: compiles the packages that need not wait for the console
@@ -74,7 +74,7 @@ else
 endif
 
 # The underscore hides the folder from Go: it has copies of the sample programs that pages link to.
-site: bin/site-tools/installed ## builds the searchable manual in _site, and fails on a broken link; needs Python 3.11
+site: bin/site-tools/installed ## builds the searchable manual in _site, and fails on a broken link; needs Python 3.15
 	rm -rf _site
 	bin/site-tools/bin/python -B -m sphinx --quiet --fail-on-warning --fresh-env --conf-dir .ci/site --doctree-dir bin/site-cache . _site
 	@echo "open _site/index.html"
@@ -172,7 +172,7 @@ console: $(SITE)/index.html ## builds the web console, which the next build embe
 # Folders are among the sources, so that a file that was removed counts. A build that fails leaves no older console behind.
 $(SITE)/index.html: $(shell find $(WEB)/src -path '*/generated' -prune -o -print) $(wildcard $(WEB)/*.html $(WEB)/public/* $(WEB)/*.json $(WEB)/vite*.ts)
 	@rm -rf $(SITE) && mkdir -p $(WEB)/src/api/generated # made later, it would count as a change
-	@node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' || { echo "the console needs Node 20 or newer" >&2; exit 1; }
+	@node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' || { echo "the console needs Node 26 or newer" >&2; exit 1; }
 	@echo "building the web console"
 	@$(MAKE) -s $(WEB)/node_modules/.package-lock.json
 	@cd $(WEB) && npm run --silent build >/dev/null || { rm -rf $(CURDIR)/$(SITE); exit 1; }
@@ -244,7 +244,7 @@ damage:           ## harms a file of a data folder in each of ROUNDS rounds, sta
 ##@ Beside other software
 .PHONY: clients differential limits
 
-clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.11
+clients: build    ## installs real drivers, runs them against a server with TLS and login, and follows the page for developers; needs Python 3.15, and skips four clients without python3.14 and python3.11
 	python3 -B bench/clients/table.py
 	python3 -B bench/clients/page.py
 	python3 -B bench/clients/postgres.py
@@ -257,7 +257,7 @@ differential:     ## 20,000 random STATEMENTS in every way that they can run, an
 	"$$HOME/.cache/muster-tests/bin/pip" install --quiet --disable-pip-version-check duckdb==2.0.1
 	MUSTER_PYTHON="$$HOME/.cache/muster-tests/bin/python" $(GO) test -count=1 -timeout 1h -v ./cluster/server/pgd -run 'PostgreSQL$$|EveryWay' -postgresql "$$(pg_config --bindir)" -statements $(or $(STATEMENTS),20000) -writes $(or $(WRITES),5000) $(if $(REWRITE),-rewrite)
 
-limits: build     ## input just below and ten times past each reader's limit, under --memory 512; needs Python 3.11, psql and GNU time
+limits: build     ## input just below and ten times past each reader's limit, under --memory 512; needs Python 3.15, psql and GNU time
 	python3 -B bench/clients/limits.py
 
 ##@ Measure

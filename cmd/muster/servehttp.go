@@ -31,7 +31,7 @@ func listen(addr string) (net.Listener, error) {
 // consoleLine says where the web console of a server is.
 func consoleLine(url string) string {
 	if !console.Embedded().Built() {
-		return "The web console is left out of this build; make build adds it where Node 20 or newer is installed."
+		return "The web console is left out of this build; make build adds it where Node 26 or newer is installed."
 	}
 	return "Open the console in a browser: " + url + "/"
 }
