@@ -88,7 +88,7 @@ func (f *triggered) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		if t.Initial {
 			t.Transition = "member"
 		}
-		f.received = append(f.received, fmt.Sprintf("%s:%s%s", t.Contact, t.Transition, t.Fields))
+		f.received = append(f.received, fmt.Sprintf("%s:%s%s", t.Contact, t.Transition, []byte(t.Fields)))
 		f.keys = append(f.keys, t.Key)
 	}
 }
