@@ -76,7 +76,7 @@ func sessionFunctions() map[string]function {
 		"pg_is_in_recovery":     always(boolean, false),
 
 		"pg_encoding_to_char pg_client_encoding getdatabaseencoding": always(text, "UTF8"),
-		"pg_advisory_unlock_all":                                     always(text, ""), // no lock can be taken
+		"pg_advisory_unlock_all": always(text, ""), // no lock can be taken
 		"current_schemas": {texts, takes(boolean), nil, func(_ *evaluation, v []any) any {
 			return map[any][]any{true: {systemSchema, publicSchema}, false: {publicSchema}}[v[0]]
 		}},
