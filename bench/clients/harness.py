@@ -34,6 +34,7 @@ def tool(*names: str) -> str:
 
 
 def install(*command: str, cwd: Path = CACHE) -> None:
+    cwd.mkdir(parents=True, exist_ok=True)
     done = subprocess.run(command, cwd=cwd, capture_output=True, text=True)
     if done.returncode != 0:
         raise Skipped(f"{' '.join(command)} failed: {(done.stderr or done.stdout)[-300:]}")
