@@ -77,6 +77,12 @@ func TestMusterAgreesWithDuckDBAndPostgreSQL(t *testing.T) {
 		for range 1 + *statementCount/len(zones) {
 			kind, text := randomOfRules(c.random, peerRules(), peerForms)
 			want, verdict := theirs.ask(text)
+			// PostgreSQL drops the fraction of a division, which Muster's dialect keeps. DuckDB may then agree with it by rounding a half.
+			if verdict == agreed && strings.Contains(text, " / ") {
+				if exact, _ := theirs.ask(strings.ReplaceAll(text, " / ", " * 1.0 / ")); !sameValues(exact, want, exactly) {
+					verdict = peersDiffer
+				}
+			}
 			if verdict == agreed {
 				verdict = c.compareWithPeers(zone, ours, kind, text, want)
 			}
