@@ -38,9 +38,10 @@ type Shard struct {
 
 	awaitMemory func(bytes int64) (release func()) // may be nil
 
-	checks   checks   // empty in a normal build
-	observer Observer // of the goroutine that applies
-	changes  uint64   // see Changes
+	checks   checks     // empty in a normal build
+	observer Observer   // of the goroutine that applies
+	watches  []Observer // likewise
+	changes  uint64     // see Changes
 
 	snapshot *Pin          // of a shard of a Snapshot: it is read as the pin has it, and nothing else is used
 	origin   *Shard        // of a shard of a Snapshot or a view of Lazy
@@ -187,7 +188,13 @@ type Observer interface {
 // Observe sets the observer of the changes to come, or none. It is for the goroutine that applies.
 func (s *Shard) Observe(o Observer) {
 	s.observer = o
-	s.st.RecordEffects(o != nil)
+	s.st.RecordEffects(o != nil || len(s.watches) > 0)
+}
+
+// Watch sets further observers, such as a ValueWatch. Their effects cost memory, so they are set only for changes that concern them.
+func (s *Shard) Watch(watches []Observer) {
+	s.watches = watches
+	s.Observe(s.observer)
 }
 
 // DrawSerials is storage.Shard.DrawSerials. It is for the goroutine that applies.
@@ -205,12 +212,23 @@ func (s *Shard) OwnView() *storage.View { return &s.st.View }
 
 func (s *Shard) commit(prepared *storage.Prepared) change.Result {
 	s.changes++
-	if s.observer == nil {
+	if s.observer == nil && len(s.watches) == 0 {
 		return s.commitLatched(prepared)
 	}
-	s.observer.Before(prepared.Effects())
+	effects := prepared.Effects()
+	for _, w := range s.watches {
+		w.Before(effects)
+	}
+	if s.observer != nil {
+		s.observer.Before(effects)
+	}
 	res := s.commitLatched(prepared)
-	s.observer.After()
+	if s.observer != nil {
+		s.observer.After()
+	}
+	for _, w := range s.watches {
+		w.After()
+	}
 	return res
 }
 

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -23,6 +24,10 @@ type Effects struct {
 type Written struct {
 	Rows  []uint32
 	Attrs []schema.AttrID
+	// Columns has the cells of each of Attrs. Those that are out of date are skipped.
+	Columns []*change.Column
+	// Messages dates the rows, unless they come from a statement or a plain file.
+	Messages *change.Messages
 }
 
 // Edited is rows that lose events of a type, or whose objects of a type change.
@@ -43,10 +48,11 @@ func (p *Prepared) Effects() *Effects {
 	for _, st := range p.steps {
 		switch st := st.(type) {
 		case *upsertStep:
-			w := Written{Rows: st.rows}
+			w := Written{Rows: st.rows, Messages: st.messages}
 			for i := range st.cols {
 				if attr := st.cols[i].attr; attr&hiddenColumn == 0 {
 					w.Attrs = append(w.Attrs, attr)
+					w.Columns = append(w.Columns, st.cols[i].src)
 				}
 			}
 			e.Written = append(e.Written, w)

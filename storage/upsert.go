@@ -21,7 +21,8 @@ type upsertStep struct {
 	skipped  int
 	repeated int      // rows whose contact remembers their message
 	origin   []uint32 // of an Existing or an OnlyNew: the part's rows that take effect; nil if all do
-	late     *late    // of a change that was made before a change of type, else nil
+	messages *change.Messages
+	late     *late // of a change that was made before a change of type, else nil
 }
 
 // upsertColumn is one column of an upsert with its texts resolved to codes.
@@ -60,6 +61,7 @@ func (p *Prepared) upsert(part int, c *change.Upsert) error {
 		return err
 	}
 	t := st.targets
+	st.messages = &c.Messages
 	p.serve = p.s.alive + len(t.created)
 	ordered := p.orderRows(c, t.rows)
 	for i := range c.Cols {

@@ -11,7 +11,20 @@ type Header struct {
 	Horizon int64
 	// Leaves is the mark that each contact of its Deletes and Upserts gets, whether or not it exists.
 	Leaves Mark
+	// Writer needs version 15 of the cluster.
+	Writer Writer
 }
+
+// Writer is one whose values mean less than those of users, to whoever follows the changes of a shard.
+type Writer uint8
+
+// The writers. The values are stored in two bits.
+const (
+	ByProvider Writer = iota + 1 // it reports the choices in its rows itself, with better dates
+	ByMerge                      // its values are not new
+)
+
+const writerShift = 6
 
 // Mark says what has happened to an id. A shard numbers its marks in rising order, and its horizon is one more than the last number.
 type Mark uint8
@@ -37,7 +50,7 @@ func (h Header) Append(dst []byte) []byte {
 	if h == (Header{}) {
 		return dst
 	}
-	return binary.AppendVarint(append(dst, headerTag, byte(h.Leaves)), h.Horizon)
+	return binary.AppendVarint(append(dst, headerTag, byte(h.Leaves)|byte(h.Writer)<<writerShift), h.Horizon)
 }
 
 // CutHeader splits an encoded change. A damaged header stays in rest, where Decode refuses it.
@@ -49,5 +62,5 @@ func CutHeader(b []byte) (_ Header, rest []byte) {
 	if n <= 0 {
 		return Header{}, b
 	}
-	return Header{Horizon: horizon, Leaves: Mark(b[1])}, b[2+n:]
+	return Header{Horizon: horizon, Leaves: Mark(b[1] & (1<<writerShift - 1)), Writer: Writer(b[1] >> writerShift)}, b[2+n:]
 }

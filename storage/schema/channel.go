@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"slices"
 	"strings"
 )
 
@@ -8,8 +9,8 @@ import (
 // named values are, with the consent as its Text. So what it reads cannot be dropped, masks cover it, and live segments follow it. Its
 // receiver has secrets, and is in the catalog only.
 //
-// Its refusals are the rows of a table that no statement can name. A row has the choices about one address or of one person, under a
-// hash. So it needs no contact, and outlasts an erasure without keeping the address. cluster/catalog/tables has the rules.
+// The refusals that stand on it are cached in a table that no statement can name. A row has those of one address or one person, under a
+// hash. So it needs no contact, and outlasts an erasure without keeping the address. cluster/catalog/reach has the rules.
 
 // Limits of channels.
 const (
@@ -81,4 +82,20 @@ func (s *Schema) Refusals(channel string) TableID {
 		}
 	}
 	return 0
+}
+
+// ReadBy returns some definitions, and all that they read directly or through others.
+func (s *Schema) ReadBy(definitions []Segment) (all []*Segment) {
+	for i := range definitions {
+		all = append(all, &definitions[i])
+	}
+	for i := 0; i < len(all); i++ {
+		for _, id := range all[i].Uses {
+			used, exists := s.Definition(id)
+			if exists && !slices.ContainsFunc(all, func(known *Segment) bool { return known.ID == id }) {
+				all = append(all, used)
+			}
+		}
+	}
+	return all
 }
