@@ -185,6 +185,9 @@ type storedChoices struct {
 
 func readChoices(key int64, column func(int) schema.Value) storedChoices {
 	text := column(schema.RefusalReasonColumn).S
+	if encoded, isVerdict := strings.CutPrefix(text, verdictMark); isVerdict && column(schema.RefusalTimeColumn).I == 0 {
+		return storedChoices{Choices: Choices{OfPerson: key < 0, All: decodeVerdict(encoded)}}
+	}
 	if encoded, isMarked := strings.CutPrefix(text, encodedMark); isMarked {
 		if all, ok := DecodeChoices(encoded); ok {
 			row := Choices{OfPerson: key < 0, All: all}

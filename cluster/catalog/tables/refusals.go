@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
@@ -109,7 +110,11 @@ func (t *Table) ApplyWords(c *Change, version uint64) (*Table, Done, error) {
 		if c.Delete || len(c.Rows[i].Cells) != len(t.types) {
 			return nil, Done{}, errors.New("a row of refusals must have all its columns")
 		}
-		if err := t.addChoices(e, &c.Rows[i], &done); err != nil {
+		add := t.addChoices
+		if strings.HasPrefix(c.Rows[i].text(), factsMark) {
+			add = t.addFacts
+		}
+		if err := add(e, &c.Rows[i], &done); err != nil {
 			return nil, Done{}, err
 		}
 		if e.rows.n > schema.MaxRefusalRows {

@@ -59,3 +59,8 @@ func (t *Table) RefusesBy(column int, r scalar.Recipient) bool {
 
 // isOfRejectedRow tells such a choice by its topic too, since a statement may give any reason.
 func (c Choice) isOfRejectedRow() bool { return c.Reason == ReasonRejectedRow && c.Topic != "" }
+
+// InContactScope returns those of the refusals of an address or a person that count under consent_scope = 'contact'. It overwrites them.
+func InContactScope(key int64, refusals []Fact) []Fact {
+	return slices.DeleteFunc(refusals, func(f Fact) bool { return f.Choice(key).isOfOtherContact(key < 0) })
+}
