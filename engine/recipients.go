@@ -24,19 +24,22 @@ type recipientIndex struct {
 const maxRecipientIndexes = 16
 
 // FindRecipients calls found, under the shard's latch, for each contact whose address has one of some keys (scalar.AddressOf). The address
-// must depend on attributes alone. If it is nil, the keys are those of persons. complete is as for Holders.
-func (s *Shard) FindRecipients(address plan.Expr, env scalar.Env, keys []int64, found func(key int64, v *storage.View, row uint32)) (complete bool, err error) {
-	complete = true
+// must depend on attributes alone. If it is nil, the keys are those of persons. It returns the keys that too many contacts have had to
+// find them all.
+func (s *Shard) FindRecipients(address plan.Expr, env scalar.Env, keys []int64, found func(key int64, v *storage.View, row uint32)) (crowded []int64, err error) {
 	err = s.readRecipients(address, env, keys, func(index *recipientIndex, v *storage.View) {
 		for _, key := range keys {
-			complete = index.Candidates(uint32(key), func(row uint32) {
+			isComplete := index.Candidates(uint32(key), func(row uint32) {
 				if index.has(v, row, key) {
 					found(key, v, row)
 				}
-			}) && complete
+			})
+			if !isComplete {
+				crowded = append(crowded, key)
+			}
 		}
 	})
-	return complete, err
+	return crowded, err
 }
 
 // CountRecipients adds to counts at least as many as FindRecipients would find for each key. It reads only the index.

@@ -11,7 +11,6 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/protocol"
@@ -196,7 +195,6 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 		warnOfUnappliedEvents(ctx, x, next, next.Events, []schema.Segment{*definition})
 		warnOfHeldBack(ctx, x, next, definition)
 		warnOfRefusedElsewhere(ctx, x, next, definition)
-		warnOfUnwatchedOptOuts(x, next, definition)
 	}
 	answer := x.channelAnswer(c, sch) + got.Text(false)
 	if !isDeclared {
@@ -231,19 +229,6 @@ func warnOfRefusedElsewhere(ctx context.Context, x *execution, sch *schema.Schem
 	for _, w := range warnings {
 		x.addWarning(w)
 	}
-}
-
-// warnOfUnwatchedOptOuts says that a consent may block less than consent_scope = 'address' promises.
-func warnOfUnwatchedOptOuts(x *execution, sch *schema.Schema, ch *schema.Segment) {
-	opt := bind.Options{Clock: x.node.Clock(sch), Tables: x.node.Tables(sch)}
-	mayMiss, err := channelplan.MayMissOptOuts(ch, sch, opt, consent.HasRole)
-	if err != nil || !mayMiss || ch.ConsentOfContact { // the channel is stored, so its statement must not fail here
-		return
-	}
-	x.addWarning(diag.Warning{
-		Msg:  "an opt-out in the events, objects or lists that this consent reads blocks only its own contact, so a duplicate with the same address is still mailed",
-		Hint: "send UNSUBSCRIBE CONTACT with each such opt-out, or give its event type the role unsubscribed",
-	})
 }
 
 // inheritedRefusals returns the part of an answer that counts the refusals with which a channel begins.

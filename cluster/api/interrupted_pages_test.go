@@ -26,7 +26,7 @@ const (
 	movePeople        = "UPDATE contacts SET email = second WHERE id LIKE 'p%'"
 )
 
-// pagedStatements has those that change the record of choices in several commands, each after the statements that give it work.
+// pagedStatements has those that change the record of choices in one or more commands, each after the statements that give it work.
 var pagedStatements = map[string][]string{
 	"unsubscribe":            {unsubscribePeople},
 	"subscribe":              {unsubscribePeople, subscribePeople},
@@ -66,8 +66,8 @@ func TestPagedChoicesCanBeRepeatedAfterEachPage(t *testing.T) {
 			n, s := reopen(t, nil, node.Config{})
 			defer n.Close(context.Background())
 			want, commands := runPaged(t, s, statements, -1)
-			if commands < 2 {
-				t.Fatalf("the statement has %d commands", commands)
+			if commands == 0 {
+				t.Fatal("the statement has no command")
 			}
 			for stored := range commands {
 				if got, _ := runPaged(t, s, statements, stored); got != want {

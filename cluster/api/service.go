@@ -104,7 +104,7 @@ func New(n *node.Node, cfg Config) *Service {
 	n.GoWhileLeadingCatalog(s.campaigns.Run)
 	n.GoWhileLeadingCatalog(s.campaigns.UpgradeEventTypes)
 	n.GoWhileLeadingCatalog(func(ctx context.Context) { merge.FinishAbandoned(ctx, n, cfg.Logger) })
-	n.GoWhileLeadingCatalog(func(ctx context.Context) { consent.UpgradeAll(ctx, n, cfg.Logger) })
+	n.GoWhileLeadingCatalog(func(ctx context.Context) { consent.KeepAll(ctx, n, cfg.Logger) })
 	// This comes last, since calls of other nodes may arrive at once.
 	s.serveOtherNodes()
 	return s

@@ -86,6 +86,7 @@ var ops = slices.Concat([]Op{
 	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpAdvanceTrigger,
 	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret, OpSetStalls, OpChangeStore,
 	OpChangeSuppressions, OpDropVersions, OpAddIdentities, OpNoteMergeCopies, OpChangeCampaign, OpNoteErasure, OpKeepProtection,
+	OpChangeRecord,
 }, sourceOps, restoreOps)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -131,6 +132,8 @@ type Command struct {
 	Cluster uint64 `json:"cluster,omitempty"`
 	// Operation is that of a change of the schema or of rows in the base Base, which has live segments.
 	Operation *Operation `json:"operation,omitempty"`
+	// Record is for OpChangeRecord.
+	Record *RecordChange `json:"record,omitempty"`
 	// Erasure is for OpNoteErasure.
 	Erasure *ErasureChange `json:"erasure,omitempty"`
 	// Restore is for the restoreOps.
@@ -348,6 +351,9 @@ func (c *Catalog) apply(index uint64, in *Command) (Result, error) {
 	}
 	if in.Op == OpChangeRows {
 		return c.changeRows(index, in)
+	}
+	if in.Op == OpChangeRecord {
+		return c.changeRecord(index, in)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

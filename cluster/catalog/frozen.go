@@ -21,7 +21,7 @@ const PausedByFreeze = "the base is frozen; ALTER BASE … WITH (frozen = false)
 // opsWhileFrozen record what has happened before the freeze, or concern the base as a whole.
 var opsWhileFrozen = []Op{
 	OpAdvanceTrigger, OpAdvanceSource, OpEndMerge, OpSetStalls, OpEraseTransitions, OpDropVersions, OpDropBase, OpRenameBase, OpAdoptBase,
-	OpKeepProtection,
+	OpKeepProtection, OpChangeRecord,
 }
 
 // Stops says whether the command is a PAUSE or a CANCEL.

@@ -153,3 +153,27 @@ func (p *Protection) OmitStoredRows(stored *tables.Table) error {
 	p.Rows = needed
 	return nil
 }
+
+// WithoutData takes the facts that a restore undoes out of a protection, and returns the yeses among them.
+func (p *Protection) WithoutData() (yeses tables.Facts, _ error) {
+	if p.Name != tables.FactsTable {
+		return nil, nil
+	}
+	var kept pieceEncoder
+	for _, piece := range p.Rows {
+		ch, err := tables.Decode(piece)
+		if err != nil {
+			return nil, err
+		}
+		rows, some, err := tables.WithoutData(ch.Rows)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range rows {
+			kept.add(r)
+		}
+		yeses = append(yeses, some...)
+	}
+	p.Rows = kept.flush()
+	return yeses, nil
+}

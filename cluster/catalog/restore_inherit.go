@@ -1,9 +1,11 @@
 package catalog
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -28,13 +30,21 @@ func (c *Catalog) inherit(index uint64, old, sch *schema.Schema) error {
 }
 
 // inheritRefusals covers those that came while the restore ran, so that a stream of them cannot keep it from ending.
-func (c *Catalog) inheritRefusals(index uint64, old, sch *schema.Schema) error {
+func (c *Catalog) inheritRefusals(index uint64, old, sch *schema.Schema) (err error) {
 	rows := maps.Collect(maps.All(c.rows[sch.Base]))
+	facts := c.rows[old.Base][old.Refusals(tables.FactsTable)]
 	for _, t := range old.Tables {
 		if !t.Refusals {
 			continue
 		}
-		if err := mergeRefusals(sch, rows, t, c.rows[old.Base][t.ID].Words(), index); err != nil {
+		words := &tables.Change{}
+		switch {
+		case t.Name == tables.FactsTable:
+			words.Rows, _, err = tables.WithoutData(facts.Words().Rows)
+		case facts == nil || !facts.IsComplete(): // otherwise it is a cache
+			words = c.rows[old.Base][t.ID].Words()
+		}
+		if err := cmp.Or(err, mergeRefusals(sch, rows, t, words, index)); err != nil {
 			return err
 		}
 	}

@@ -269,6 +269,8 @@ func (c *Catalog) changeRows(index uint64, in *Command) (Result, error) {
 	apply := t.Apply
 	switch i := tableAt(sch, in.Table.ID); {
 	case i < 0:
+	case sch.Tables[i].Refusals && hasRecordWriter(sch, all): // a write of the previous release was overtaken by the upgrade
+		return Result{}, ErrStale
 	case sch.Tables[i].Refusals:
 		apply = t.ApplyWords
 	case sch.Tables[i].Inferred && ch.Extended:

@@ -111,7 +111,8 @@ var clusterVersions = []clusterVersion{
 	},
 	{
 		version: 15, format: 19,
-		changes: "loads, sources and definitions are safe by default; stored texts are rewritten so that they keep their meaning",
+		changes: "loads, sources and definitions are safe by default; stored texts are rewritten so that they keep their meaning; " +
+			"choices are facts, and the shards log the changes of consents",
 		migrate: func(c *Catalog) {
 			c.migrateWriters()
 			c.migrateShops()
@@ -122,6 +123,16 @@ var clusterVersions = []clusterVersion{
 			"cluster/live/upgrade_texts.go", "cluster/node/upgrade_event_ids.go", "cluster/node/upgrade_passive.go",
 			"cluster/node/internal/backups/upgrade_heirs.go", "cluster/node/internal/backups/upgrade_texts.go", "query/bind/upgrade.go",
 			"query/parse/upgrade.go", "query/upgrade/upgrade.go", "query/upgrade/values.go",
+			"cluster/marketing/consent/upgrade_answers.go", "cluster/marketing/consent/upgrade_answers_write.go",
+			"cluster/marketing/consent/upgrade_convert.go", "cluster/marketing/consent/upgrade_decline.go",
+			"cluster/marketing/consent/upgrade_definition.go", "cluster/marketing/consent/upgrade_edit.go",
+			"cluster/marketing/consent/upgrade_facts.go", "cluster/marketing/consent/upgrade_holders.go",
+			"cluster/marketing/consent/upgrade_inherit.go", "cluster/marketing/consent/upgrade_intent.go",
+			"cluster/marketing/consent/upgrade_new_contacts.go", "cluster/marketing/consent/upgrade_observer.go",
+			"cluster/marketing/consent/upgrade_person.go", "cluster/marketing/consent/upgrade_record.go",
+			"cluster/marketing/consent/upgrade_report.go", "cluster/marketing/consent/upgrade_unfinished.go",
+			"cluster/marketing/consent/upgrade_withdrawal.go", "cluster/marketing/consent/upgrade_write.go",
+			"cluster/catalog/tables/upgrade_merger.go",
 		},
 	},
 }

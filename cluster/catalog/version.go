@@ -3,6 +3,7 @@ package catalog
 import (
 	"slices"
 
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -42,7 +43,8 @@ const (
 // a command never asks for that.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
-	case c.hasNewTexts(),
+	case c.hasNewTexts(), c.Record != nil,
+		c.Protection != nil && c.Protection.Kind == RefusalsSubject && c.Protection.Name == tables.FactsTable,
 		c.Protection != nil && c.Protection.Kind == EventSubject && !c.Protection.Dropped,
 		c.Schema != nil && (slices.ContainsFunc(c.Schema.Events, hasRepeatRule) || c.Schema.TracksPersonalValues()),
 		c.Principal != nil && c.Principal.Put != nil && (c.Principal.Put.Limits.CommitEachWrite || c.Principal.Put.Limits.IgnoreLocks):

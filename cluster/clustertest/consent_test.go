@@ -74,23 +74,13 @@ func TestAYesLiftsAWithdrawalThatItsNodeHasNotSeen(t *testing.T) {
 	})
 }
 
-// A write that seems to change nothing does not wait for the catalog afterwards. That would cost each repeated write a round trip.
-func TestKnownIssueRepeatedConsentMissesAWithdrawal(t *testing.T) {
+func TestARepeatedYesLiftsAWithdrawalThatItsNodeHasNotSeen(t *testing.T) {
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startWithConsents(t, true)
 		for i := range racingContacts {
 			c.consentAfterUnseenWithdrawal(i)
 		}
-		all := fmt.Sprint(racingContacts)
-		c.want(0, "COUNT ok", all)
-		areAllReachable := c.Ask(0, "shop", "COUNT REACHABLE BY mail") == all
-		fixture.KnownIssue(t, areAllReachable, true, false)
-
-		// The workaround.
-		for i := range racingContacts {
-			c.Ask(0, "shop", fmt.Sprintf("UPSERT CONTACT 'c%d' SET ok = TRUE", i))
-		}
-		c.want(0, "COUNT REACHABLE BY mail", all)
+		c.want(0, "COUNT REACHABLE BY mail", fmt.Sprint(racingContacts))
 	})
 }

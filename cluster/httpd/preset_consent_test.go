@@ -306,7 +306,7 @@ func TestShopsOldConsentUndoesNoLaterAnswer(t *testing.T) {
 	}
 }
 
-func TestOnlyItsAuthorTakesBackAnOptOutAtASharedAddress(t *testing.T) {
+func TestLaterOptInAtASharedAddressDoesNotFreeWhoHasOptedOut(t *testing.T) {
 	p := withProviders(t, "shop WEBHOOK INTO purchase WITH (preset = shopify)")
 	p.must("shop", mailChannel)
 	for i, statement := range []string{"SHOW CONTACT '%d'", "DELETE CONTACT '%d'", "DELETE CONTACT '%d' NOW"} {
@@ -323,9 +323,11 @@ func TestOnlyItsAuthorTakesBackAnOptOutAtASharedAddress(t *testing.T) {
 		}
 		p.must("shop", fmt.Sprintf(statement, housemate))
 		p.chooses(5, newcomer, address, "subscribed", 5)
-		isReached := fmt.Sprintf("SELECT REACHABLE BY mail FROM contacts WHERE id = '%d'", newcomer)
-		p.is(isReached, "false")
+		const isReached = "SELECT REACHABLE BY mail FROM contacts WHERE id = '%d'"
+		p.is(fmt.Sprintf(isReached, newcomer), "true")
+		p.must("shop", fmt.Sprintf("UPSERT CONTACT '%d' SET email_consent = 'subscribed'", author))
+		p.is(fmt.Sprintf(isReached, author), "false")
 		p.chooses(6, author, address, "subscribed", 6)
-		p.is(isReached, "true")
+		p.is(fmt.Sprintf(isReached, author), "true")
 	}
 }

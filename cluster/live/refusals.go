@@ -49,9 +49,9 @@ func (s *Shard) findRecipients(d *Definitions, channel string, keys []int64) (ro
 	slices.Sort(keys)
 	persons, _ := slices.BinarySearch(keys, 0)
 	add := func(_ int64, _ *storage.View, row uint32) { rows = append(rows, row) }
-	complete, err = s.data.FindRecipients(nil, scalar.Env{}, keys[:persons], add)
-	if complete && err == nil {
-		complete, err = s.data.FindRecipients(address.Text, address.Env, keys[persons:], add)
+	crowded, err := s.data.FindRecipients(nil, scalar.Env{}, keys[:persons], add)
+	if crowded == nil && err == nil {
+		crowded, err = s.data.FindRecipients(address.Text, address.Env, keys[persons:], add)
 	}
-	return rows, complete && err == nil
+	return rows, crowded == nil && err == nil
 }

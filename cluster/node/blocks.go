@@ -46,7 +46,7 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 		}
 		parts = append(parts, fitted.Parts...)
 	}
-	done, err := observed(ctx, n, sch, parts, true, func() ([]Written, error) { return writeBlocks(ctx, n, sch, blocks) })
+	done, err := observed(ctx, n, sch, parts, true, func(ctx context.Context) ([]Written, error) { return writeBlocks(ctx, n, sch, blocks) })
 	for b := range done {
 		if err == nil {
 			err = n.observeIDConflicts(ctx, sch, blocks[b].Change, done[b].Rejected)

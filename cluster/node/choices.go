@@ -1,80 +1,171 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/backups"
+	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// What the record of choices needs of a node. That lies above it, since it must know who was merged into whom.
+// What a node needs of the record of choices. That lies above it, since it must know who was merged into whom.
 
 // WriteObserver is told of the writes and erasures that go through a node. Its error fails them.
 type WriteObserver interface {
 	// BeforeWrite may return a function that runs once the write has succeeded, before it is acknowledged.
 	BeforeWrite(ctx context.Context, sch *schema.Schema, parts []change.Part, isLoad bool) (after func() error, _ error)
+	// MayBeOverruled says whether that function may take a contact out of a live segment that the write puts it into.
+	MayBeOverruled(ctx context.Context, sch *schema.Schema, parts []change.Part) (bool, error)
+	// AfterListChange runs before a change of a list or a look-up is acknowledged.
+	AfterListChange(ctx context.Context, sch *schema.Schema, list schema.TableID) error
 	BeforeErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error
+
+	// Serve answers CallRecord on the catalog's leader.
+	Serve(ctx context.Context, base schema.BaseID, request any) (answer any, _ error)
+	// Settle has the record follow the shards' logs of consents. It returns how far it has, by the place of the group in the base.
+	Settle(ctx context.Context, sch *schema.Schema) (passed []uint64, _ error)
+	// Refusals evaluates the rules for some recipients on a channel, without the cache.
+	Refusals(ctx context.Context, sch *schema.Schema, channel string, recipients []scalar.Recipient) ([][]tables.Fact, error)
+
 	// CompareConsents finds the noes that a restore would undo.
-	CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error)
-	// FollowAddresses finds what the restored addresses mean for the refusals since the backup. It changes nothing.
-	FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]AddressChanges, error)
+	CompareConsents(ctx context.Context, present, restored *schema.Schema) (ConsentChanges, error)
+	// FollowRestore fits the record to the restored contacts. It returns those whose later yes is undone, by channel.
+	FollowRestore(ctx context.Context, restored *schema.Schema, how Restoration) (undone map[string][]string, _ error)
 }
 
 // ConsentChanges is the result of WriteObserver.CompareConsents.
 type ConsentChanges = backups.ConsentChanges
 
-func (h host) CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error) {
-	o := h.n.observer.Load()
-	if o == nil {
-		return ConsentChanges{}, errors.New("this node records no choices")
+// Restoration is what WriteObserver.FollowRestore is told.
+type Restoration = backups.Restoration
+
+func (h host) CompareConsents(ctx context.Context, present, restored *schema.Schema) (ConsentChanges, error) {
+	o, err := h.n.recordObserver()
+	if err != nil {
+		return ConsentChanges{}, err
 	}
-	return (*o).CompareConsents(ctx, present, restored, inBackup)
+	return o.CompareConsents(ctx, present, restored)
 }
 
-// AddressChanges is the result of WriteObserver.FollowAddresses for one channel.
-type AddressChanges = backups.AddressChanges
+func (h host) FollowRestore(ctx context.Context, restored *schema.Schema, how Restoration) (map[string][]string, error) {
+	if o, err := h.n.recordObserver(); err == nil {
+		return o.FollowRestore(ctx, restored, how)
+	}
+	// A program that embeds the node may set an observer later. Without the progress of a predecessor, that rebuilds the caches.
+	facts := h.n.cat.Tables(restored).Facts()
+	if facts.Progress() == "" {
+		return nil, nil
+	}
+	forget := &catalog.RecordChange{Version: facts.Version(), Removals: (&tables.Change{Rows: []tables.Row{tables.ProgressRow("{}")}}).Encode()}
+	_, err := h.n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpChangeRecord, Base: restored.Base, Record: forget})
+	return nil, err
+}
 
-func (h host) FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]AddressChanges, error) {
-	o, err := h.restoreObserver()
+func (h host) Refusals(ctx context.Context, sch *schema.Schema, channel string, recipients []scalar.Recipient) ([][]tables.Fact, error) {
+	o, err := h.n.recordObserver()
 	if err != nil {
 		return nil, err
 	}
-	return o.FollowAddresses(ctx, restored, inBackup)
+	return o.Refusals(ctx, sch, channel, recipients)
 }
 
-// restoreObserver also serves a node that is still starting.
-func (h host) restoreObserver() (WriteObserver, error) {
-	if o := h.n.observer.Load(); o != nil {
+// recordObserver also serves a node that is still starting.
+func (n *Node) recordObserver() (WriteObserver, error) {
+	if o := n.observer.Load(); o != nil {
 		return *o, nil
 	}
-	if h.n.cfg.RestoreObserver == nil {
+	if n.cfg.RestoreObserver == nil {
 		return nil, errors.New("this node records no choices")
 	}
-	return h.n.cfg.RestoreObserver(h.n), nil
+	return n.cfg.RestoreObserver(n), nil
 }
 
 // ObserveWrites sets the observer of a node.
 func ObserveWrites(n *Node, o WriteObserver) { n.observer.Store(&o) }
 
 // observed runs a write between the two calls of the node's observer.
-func observed[T any](ctx context.Context, n *Node, sch *schema.Schema, parts []change.Part, isLoad bool, write func() (T, error)) (done T, err error) {
-	var after func() error
-	if o := n.observer.Load(); o != nil && !sch.Options.Frozen {
-		after, err = (*o).BeforeWrite(ctx, sch, parts, isLoad)
-		if err != nil {
-			return done, n.explainReplaced(ctx, sch, err)
-		}
+func observed[T any](ctx context.Context, n *Node, sch *schema.Schema, parts []change.Part, isLoad bool, write func(context.Context) (T, error)) (done T, err error) {
+	o := n.observer.Load()
+	if o == nil || sch.Options.Frozen {
+		return write(ctx)
 	}
-	done, err = write()
-	if err != nil || after == nil {
-		return done, err
+	after, err := (*o).BeforeWrite(ctx, sch, parts, isLoad)
+	if err != nil {
+		return done, n.explainReplaced(ctx, sch, err)
 	}
-	return done, unrecordedConsent(ctx, after())
+	if after == nil {
+		return write(ctx)
+	}
+	step, err := n.holdIfOverruled(ctx, *o, sch, parts)
+	if err != nil {
+		return done, n.explainReplaced(ctx, sch, err)
+	}
+	if done, err = write(step.Context(ctx)); err == nil {
+		err = unrecordedConsent(ctx, after())
+	}
+	_, unended := step.End(ctx)
+	return done, cmp.Or(err, unended)
+}
+
+// holdIfOverruled returns a step that holds the transitions of a write until the record has followed it, or nil if they need not wait.
+func (n *Node) holdIfOverruled(ctx context.Context, o WriteObserver, sch *schema.Schema, parts []change.Part) (step *Step, _ error) {
+	op := n.live.operationOf(ctx, sch)
+	if op.ID != 0 || !n.HoldsTransitions(sch) {
+		return nil, nil
+	}
+	mayBe, err := o.MayBeOverruled(ctx, sch, parts)
+	if mayBe && err == nil {
+		step = n.NewStep(live.Operation{Cause: cmp.Or(op.Cause, transition.Write), Silent: op.Silent, History: op.History})
+		step.Hold(sch)
+	}
+	return step, err
+}
+
+// afterListChange tells the node's observer. sch may be nil.
+func (n *Node) afterListChange(ctx context.Context, sch *schema.Schema, list schema.TableID) error {
+	if o := n.observer.Load(); o != nil && sch != nil && len(sch.Channels) > 0 {
+		return unrecordedConsent(ctx, (*o).AfterListChange(ctx, sch, list))
+	}
+	return nil
+}
+
+// afterReplacement tells the node's observer of a list or a static segment that may have replaced one in a consent. sch may be nil.
+func (n *Node) afterReplacement(ctx context.Context, sch *schema.Schema, replaces bool) error {
+	o := n.observer.Load()
+	if o == nil || sch == nil || !replaces || len(sch.Channels) == 0 || n.cat.ClusterVersion() < catalog.VersionOfSafeDefaults {
+		return nil
+	}
+	_, err := (*o).Settle(ctx, sch)
+	return unrecordedConsent(ctx, err)
+}
+
+type writerKey struct{}
+
+// WrittenBy returns the context for the writes of a provider or a merge.
+func WrittenBy(ctx context.Context, w change.Writer) context.Context {
+	return context.WithValue(ctx, writerKey{}, w)
+}
+
+// WriterOf returns the writer of a context, or 0.
+func WriterOf(ctx context.Context) change.Writer {
+	w, _ := ctx.Value(writerKey{}).(change.Writer)
+	return w
+}
+
+// writerForShards returns the writer that the header of a change names.
+func (n *Node) writerForShards(ctx context.Context) change.Writer {
+	if w := WriterOf(ctx); w != 0 && n.cat.ClusterVersion() >= catalog.VersionOfSafeDefaults {
+		return w
+	}
+	return 0
 }
 
 // unrecordedConsent explains a failure of an observer after a write. err may be nil.
@@ -90,6 +181,12 @@ func unrecordedConsent(ctx context.Context, err error) error {
 func OutsideOperation(ctx context.Context) context.Context {
 	op, _ := ctx.Value(operationKey{}).(live.Operation)
 	return WithOperation(ctx, live.Operation{Cause: op.Cause, Silent: op.Silent})
+}
+
+// OriginOf returns that of the transitions which the changes of a context cause.
+func OriginOf(ctx context.Context) transition.Origin {
+	op, _ := ctx.Value(operationKey{}).(live.Operation)
+	return transition.OriginOf(op.Cause, op.Silent)
 }
 
 // LockUpgrade lets one goroutine of a node at a time upgrade the data of a base.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/consentlog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/listing"
@@ -293,6 +294,9 @@ func (er *eraser) eraseShard(ctx context.Context, g *dataGroup, e erasure) error
 	er.node.follow(g, base, done)
 	if err == nil && g.sm.Live(base) != nil {
 		_, err = settle(g.Propose(ctx, fsm.LiveProposal(base, live.Erase(e.IDs))))
+	}
+	if err == nil && g.sm.Consents(base) != nil {
+		_, err = settle(g.Propose(ctx, fsm.ConsentProposal(base, consentlog.Erase(e.IDs))))
 	}
 	return err
 }

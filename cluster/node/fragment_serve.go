@@ -39,6 +39,7 @@ func (n *Node) serveReads() {
 	recipientsInspection.serve(n)
 	addressesInspection.serve(n)
 	addressCountsInspection.serve(n)
+	n.serveRecord()
 	stayingInspection.serve(n)
 	statsInspection.serve(n)
 	usageInspection.serve(n)

@@ -160,8 +160,9 @@ type Node struct {
 	backups     *backups.Keeper
 	restorer    *backups.Restorer
 
-	observer  atomic.Pointer[WriteObserver]
-	upgrading baseLocks // see LockUpgrade
+	observer      atomic.Pointer[WriteObserver]
+	upgrading     baseLocks // see LockUpgrade
+	recordWriters sync.Map  // see RecordWriters
 }
 
 // Open recovers the node's groups. A node that is alone returns when they serve. A member of a cluster does not wait
@@ -215,6 +216,7 @@ func Open(cfg Config) (*Node, error) {
 	n.maintenance.every(tidyFeedsEvery, n.maintenance.tidyFeeds)
 	// A tick before the restore is complete could record a transition of a contact that is about to be erased.
 	n.restorer.Afterwards(n.maintenance.startLiveLoops)
+	n.restorer.Afterwards(func() { n.maintenance.every(trimConsentsEvery, n.maintenance.trimConsents) })
 	n.followCluster()
 	// Founding is an ordinary operation on the catalog, so it needs all of the above.
 	if err := n.member.FinishFounding(); err != nil {

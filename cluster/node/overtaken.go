@@ -57,7 +57,7 @@ func headerOf(ctx context.Context, n *Node, group groupID, sch *schema.Schema, c
 	if ch == nil {
 		return change.Header{}
 	}
-	header := change.Header{Leaves: batch.Leaves}
+	header := change.Header{Leaves: batch.Leaves, Writer: n.writerForShards(ctx)}
 	if slices.ContainsFunc(ch.Parts, erases) {
 		header.Leaves = change.Erased
 	}

@@ -112,7 +112,7 @@ func (n *Node) frees(cmd *catalogCommand) bool {
 	if cmd.Principal != nil { // access can be taken away, and a leaked password replaced, but nobody is added
 		return cmd.Principal.Revision != 0
 	}
-	if cmd.Stops() || cmd.Op == catalog.OpKeepProtection || storesRefusals(n.cat.BaseByID(cmd.Base), cmd.Table) {
+	if cmd.Stops() || cmd.Op == catalog.OpKeepProtection || cmd.Record != nil || storesRefusals(n.cat.BaseByID(cmd.Base), cmd.Table) {
 		return true
 	}
 	if cmd.Schema != nil && cmd.Op != catalog.OpExtend {

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/internal/channelplan"
@@ -57,12 +58,10 @@ func (q *recipientsRequest) bind(in inspected) (address channelplan.Address, con
 
 func readRecipients(_ context.Context, in inspected, q recipientsRequest) (found []Recipient, _ error) {
 	address, consent, err := q.bind(in)
-	var readers [3]*engine.AttributeReader
-	for i, x := range []plan.Expr{address.Text, consent.Yes, consent.No} {
-		if err == nil {
-			readers[i], err = engine.NewAttributeReader(x, address.Env)
-		}
+	if err != nil {
+		return nil, err
 	}
+	readers, err := newRecipientReaders(address, consent)
 	if err != nil {
 		return nil, err
 	}
@@ -141,4 +140,118 @@ func MaybeShared(ctx context.Context, n *Node, sch *schema.Schema, ch *schema.Se
 		}
 	}
 	return shared, err
+}
+
+// ChannelContact is a contact with what the attributes of a consent say.
+type ChannelContact struct {
+	ID string // only if it was asked for
+	scalar.Recipient
+	Answer channelplan.Answer
+	// WrittenBy is, for a no, the latest time at which it or the address may have been written, in ms. It is 0 if that is not known.
+	WrittenBy int64
+}
+
+// ContactSearch names contacts in one of two ways.
+type ContactSearch struct {
+	IDs []string
+	// Keys are all those of addresses, or all those of persons.
+	Keys    []int64
+	WithIDs bool
+}
+
+type channelContactsRequest struct {
+	Address, Consent string // as schema.Segment has them
+	Search           ContactSearch
+}
+
+type channelContacts struct {
+	Found []ChannelContact
+	// Crowded has the addresses with more holders than an index has. Found has only some of them.
+	Crowded []int64
+}
+
+var channelContactsInspection = inspection[channelContactsRequest, channelContacts]{"contacts of a channel", readChannelContacts}
+
+// FindChannelContacts returns some contacts as a channel sees them. Of the crowded addresses it returns only some holders.
+func FindChannelContacts(ctx context.Context, n *Node, sch *schema.Schema, ch *schema.Segment, search ContactSearch) (found []ChannelContact, crowded []int64, _ error) {
+	groups := groupsOfBase(sch)
+	if len(search.Keys) == 0 {
+		groups = groupsOfContacts(search.IDs, sch)
+	}
+	if len(groups) == 0 {
+		return nil, nil, nil
+	}
+	fragments, err := channelContactsInspection.read(ctx, n, groups, sch, channelContactsRequest{ch.Address, ch.Text, search})
+	for _, some := range fragments {
+		found = append(found, some.Found...)
+		crowded = append(crowded, some.Crowded...)
+	}
+	return found, crowded, err
+}
+
+func (h host) IDsOfPersons(ctx context.Context, sch *schema.Schema, persons []int64) (ids []string, _ error) {
+	search := ContactSearch{Keys: slices.Sorted(slices.Values(persons)), WithIDs: true}
+	found, _, err := FindChannelContacts(ctx, h.n, sch, &schema.Segment{Address: "id", Text: "TRUE"}, search)
+	for _, c := range found {
+		ids = append(ids, c.ID)
+	}
+	return ids, err
+}
+
+func readChannelContacts(_ context.Context, in inspected, q channelContactsRequest) (a channelContacts, _ error) {
+	address, consent, err := (&recipientsRequest{Address: q.Address, Consent: q.Consent}).bind(in)
+	if err != nil {
+		return a, err
+	}
+	readers, err := newRecipientReaders(address, consent)
+	if err != nil {
+		return a, err
+	}
+	attrs := append(channelplan.Attributes(address.Text), channelplan.Attributes(consent.No)...)
+	var id []byte
+	add := func(v *storage.View, row uint32) {
+		id = v.AppendID(id[:0], row)
+		isYes := readers[1].IsTrue(v, row)
+		c := ChannelContact{Answer: channelplan.AnswerOf(isYes, !isYes && readers[2].IsTrue(v, row))}
+		c.Person, c.Address = scalar.PersonKey(id), readers[0].Address(v, row)
+		if q.Search.WithIDs {
+			c.ID = string(id)
+		}
+		for i := 0; i < len(attrs) && c.Answer == channelplan.No; i++ {
+			written, isNoted := v.WriteTime(attrs[i].ID, row)
+			if !isNoted {
+				written = v.OrderedSince()
+			}
+			c.WrittenBy = max(c.WrittenBy, written)
+		}
+		a.Found = append(a.Found, c)
+	}
+	keys := q.Search.Keys
+	if len(keys) == 0 {
+		return a, in.eachContact(q.Search.IDs, func(_ int, v *storage.View, row uint32) { add(v, row) })
+	}
+	indexed := address.Text
+	if keys[0] < 0 {
+		indexed = nil
+	}
+	for _, g := range in.groups {
+		if shard := g.sm.Shard(in.schema.Base); shard != nil {
+			crowded, err := shard.FindRecipients(indexed, address.Env, keys, func(_ int64, v *storage.View, row uint32) { add(v, row) })
+			if err != nil {
+				return a, err
+			}
+			a.Crowded = append(a.Crowded, crowded...)
+		}
+	}
+	return a, nil
+}
+
+// newRecipientReaders returns those of the address, the yes and the no.
+func newRecipientReaders(address channelplan.Address, consent channelplan.Consent) (readers [3]*engine.AttributeReader, err error) {
+	for i, x := range []plan.Expr{address.Text, consent.Yes, consent.No} {
+		if readers[i], err = engine.NewAttributeReader(x, address.Env); err != nil {
+			return readers, err
+		}
+	}
+	return readers, nil
 }

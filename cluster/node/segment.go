@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"reflect"
@@ -91,6 +92,11 @@ func (n *Node) PublishSegment(ctx context.Context, base schema.BaseID, id schema
 
 // PublishSegmentIf is PublishSegment that fails with the error of check, which sees exactly the schema that is changed.
 func (n *Node) PublishSegmentIf(ctx context.Context, base schema.BaseID, id schema.SegmentID, replace bool, check func(*schema.Schema) error) (*schema.Schema, error) {
+	next, err := n.publishSegment(ctx, base, id, replace, check)
+	return next, cmp.Or(err, n.afterReplacement(ctx, next, replace))
+}
+
+func (n *Node) publishSegment(ctx context.Context, base schema.BaseID, id schema.SegmentID, replace bool, check func(*schema.Schema) error) (*schema.Schema, error) {
 	n.schemas.editing.Lock(base)
 	defer n.schemas.editing.Unlock(base)
 	for {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -61,6 +62,11 @@ func (n *Node) Tables(sch *schema.Schema) catalog.Tables { return n.cat.Tables(s
 
 // PublishTable ends the building of a list. Without replace it fails if a list of its name was made meanwhile.
 func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.TableID, replace bool) (*schema.Schema, error) {
+	next, err := n.publishTable(ctx, base, id, replace)
+	return next, cmp.Or(err, n.afterReplacement(ctx, next, replace))
+}
+
+func (n *Node) publishTable(ctx context.Context, base schema.BaseID, id schema.TableID, replace bool) (*schema.Schema, error) {
 	n.schemas.editing.Lock(base)
 	defer n.schemas.editing.Unlock(base)
 	for {

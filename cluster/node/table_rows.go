@@ -33,6 +33,14 @@ type liveRows struct {
 //
 // It changes a few thousand rows at a time. After an error the earlier ones are done, as the result says.
 func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
+	done, err := n.changeRows(ctx, base, id, ch)
+	if err != nil {
+		return done, err
+	}
+	return done, n.afterListChange(ctx, n.cat.BaseByID(base), id)
+}
+
+func (n *Node) changeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
 	pieces := splitRows(ch)
 	sch := n.cat.BaseByID(base)
 	if err := n.checkQuotaOfRows(ctx, sch, id, ch); err != nil {

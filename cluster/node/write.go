@@ -56,7 +56,7 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if err != nil {
 		return Written{}, err
 	}
-	done, err := observedWrite(ctx, n, sch, ch, func() (Written, error) { return writeAllGroups(ctx, n, sch, ch, batch) })
+	done, err := observedWrite(ctx, n, sch, ch, func(ctx context.Context) (Written, error) { return writeAllGroups(ctx, n, sch, ch, batch) })
 	if err == nil && done.Repeated > 0 {
 		err = n.findEarlierIDConflicts(ctx, sch, ch, &done)
 	}
@@ -68,9 +68,9 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 }
 
 // observedWrite is observed for a change whose preconditions may skip rows, which the observer must not take for written.
-func observedWrite(ctx context.Context, n *Node, sch *schema.Schema, ch *change.Change, write func() (Written, error)) (Written, error) {
-	return observed(ctx, n, sch, ch.Parts, false, func() (Written, error) {
-		done, err := write()
+func observedWrite(ctx context.Context, n *Node, sch *schema.Schema, ch *change.Change, write func(context.Context) (Written, error)) (Written, error) {
+	return observed(ctx, n, sch, ch.Parts, false, func(ctx context.Context) (Written, error) {
+		done, err := write(ctx)
 		for _, part := range ch.Parts {
 			if precondition := change.PreconditionOf(part); precondition != nil {
 				precondition.Skipped = make(map[string]bool, len(done.Stale))
@@ -165,7 +165,7 @@ func sum(results []Written) Written {
 
 // writeGroup is Write for a change that is all for one group.
 func (n *Node) writeGroup(ctx context.Context, id groupID, sch *schema.Schema, ch *change.Change, batch Batch) (Written, error) {
-	return observedWrite(ctx, n, sch, ch, func() (Written, error) {
+	return observedWrite(ctx, n, sch, ch, func(ctx context.Context) (Written, error) {
 		w := newEncodedWrite()
 		if err := n.encodeParts(ctx, w, []groupID{id}, sch, []*change.Change{ch}, batch); err != nil {
 			return w.leftOut, err

@@ -95,7 +95,7 @@ func (l largeList) upgrade(t *testing.T) {
 	var slowest time.Duration
 	moves := 0
 	began := time.Now()
-	for !hasLogged("the refusals are upgraded") {
+	for !hasLogged("the choices of an older release are converted") {
 		sent := time.Now()
 		first.ask("TRACK visit FOR 'c1'")
 		slowest = max(slowest, time.Since(sent))

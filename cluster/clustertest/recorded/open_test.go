@@ -128,6 +128,10 @@ func (o *opened) compare(t *testing.T, when, url string, recorded []exchange, se
 	t.Helper()
 	for _, e := range recorded {
 		got, want := send(e.Request, t, url), e.Answer
+		// Format 18 stored a decline beside a withdrawal that says the same. It is computed now, and only where it tells more.
+		want.Rows = slices.DeleteFunc(slices.Clone(want.Rows), func(row string) bool {
+			return strings.Contains(row, ",withdrawal,declined,") && slices.Contains(want.Rows, strings.Replace(row, "declined", "withdrawn", 1))
+		})
 		if got.Status != want.Status {
 			t.Errorf("%s, %s\nhas the status %d, and had %d: %.400s", when, e.Request, got.Status, want.Status, got.body)
 		} else if !slices.Equal(got.Rows, want.Rows) {

@@ -22,64 +22,71 @@ type modelContact struct {
 }
 
 type modelChoice struct {
-	reason    string
-	hoursAgo  int
-	address   int
-	by        string   // empty if it names only the address
-	persons   []string // with whom it stays
-	isBrought bool     // from another address
+	reason   string
+	hoursAgo int
+	address  int
+	by       string   // empty if it names only the address
+	persons  []string // with whom it stays
+	isVacant bool     // nobody had the address when it came
 }
 
+func (c *modelChoice) subscribes() bool { return c.reason == "subscribed" }
+
 func (m *reachModel) say(c *modelChoice) {
-	if c.reason != "subscribed" && (m.isLifted(c, c.address, "") || m.isRepeated(c)) {
-		return
-	}
+	// A list that comes again concerns only those whom it has concerned before.
+	earlier := slices.DeleteFunc(slices.Clone(m.choices), func(old *modelChoice) bool {
+		return c.subscribes() || old.address != c.address || old.reason != c.reason || old.hoursAgo != c.hoursAgo
+	})
 	for id, holder := range m.contacts {
-		isHolder := holder.address == c.address && (c.by == "" || c.reason == "subscribed")
+		isNews := len(earlier) == 0 || slices.ContainsFunc(m.choices, func(old *modelChoice) bool {
+			return old.reason == c.reason && old.hoursAgo == c.hoursAgo && slices.Contains(old.persons, id)
+		})
+		isHolder := holder.address == c.address && (c.by == "" && isNews || c.subscribes())
 		if (isHolder || id == c.by) && c.reason != "bounced" {
 			c.persons = append(c.persons, id)
+		}
+	}
+	c.isVacant = c.persons == nil
+	// An address may have subscribed before anybody knew whose it is.
+	for _, id := range c.persons {
+		refusesElsewhere := slices.ContainsFunc(m.against(id), func(r *modelChoice) bool { return r.address != c.address })
+		for _, later := range m.choices {
+			if !c.subscribes() && !refusesElsewhere && later.subscribes() && later.isVacant && later.address == c.address && later.hoursAgo < c.hoursAgo {
+				later.persons = append(later.persons, id)
+			}
 		}
 	}
 	m.choices = append(m.choices, c)
 }
 
-// isRepeated says whether a refusal names only an address, and is the latest of its kind there already.
-func (m *reachModel) isRepeated(c *modelChoice) bool {
-	var ages []int
-	for _, old := range m.choices {
-		if old.by == "" && old.address == c.address && old.reason == c.reason {
-			ages = append(ages, old.hoursAgo)
-		}
-	}
-	return c.by == "" && ages != nil && slices.Min(ages) == c.hoursAgo
+func (m *reachModel) isLifted(refusal *modelChoice, counts func(subscription *modelChoice) bool) bool {
+	return slices.ContainsFunc(m.choices, func(c *modelChoice) bool { return c.subscribes() && c.hoursAgo < refusal.hoursAgo && counts(c) })
 }
 
-// readdress gives the refusals of a person to their address, and takes them from the one that they had brought them to.
-func (m *reachModel) readdress(id string) {
-	address := m.contacts[id].address
-	m.choices = slices.DeleteFunc(m.choices, func(c *modelChoice) bool { return c.isBrought && c.by == id && c.address != address })
-	for _, r := range m.choices {
-		if r.reason != "subscribed" && r.address != address && slices.Contains(r.persons, id) && !m.isLifted(r, 0, id) {
-			m.choices = append(m.choices, &modelChoice{reason: r.reason, hoursAgo: r.hoursAgo, address: address, by: id, isBrought: true})
-		}
-	}
+func (m *reachModel) against(id string) []*modelChoice {
+	return slices.DeleteFunc(slices.Clone(m.choices), func(r *modelChoice) bool {
+		return r.subscribes() || !slices.Contains(r.persons, id) || m.isLifted(r, func(c *modelChoice) bool { return slices.Contains(c.persons, id) })
+	})
 }
 
-func (m *reachModel) isLifted(refusal *modelChoice, address int, person string) bool {
-	return slices.ContainsFunc(m.choices, func(c *modelChoice) bool {
-		isForPerson := slices.Contains(c.persons, person) && (address == 0 || c.by == person)
-		return c.reason == "subscribed" && c.hoursAgo < refusal.hoursAgo && (c.address == address || isForPerson)
+func (m *reachModel) isClosed(address int) bool {
+	closing := slices.DeleteFunc(slices.Clone(m.choices), func(r *modelChoice) bool {
+		hasReturned := len(r.persons) == 1 && m.isLifted(r, func(c *modelChoice) bool { return c.by == r.persons[0] })
+		return r.subscribes() || r.address != address || hasReturned
+	})
+	for id, holder := range m.contacts {
+		if holder.address == address {
+			closing = append(closing, m.against(id)...)
+		}
+	}
+	return slices.ContainsFunc(closing, func(r *modelChoice) bool {
+		return !m.isLifted(r, func(c *modelChoice) bool { return c.address == address })
 	})
 }
 
 func (m *reachModel) reachable() (ids []string) {
 	for id, c := range m.contacts {
-		refuses := slices.ContainsFunc(m.choices, func(r *modelChoice) bool {
-			ofPerson := slices.Contains(r.persons, id) && !m.isLifted(r, 0, id)
-			ofAddress := r.address == c.address && !m.isLifted(r, r.address, r.by)
-			return r.reason != "subscribed" && (ofPerson || ofAddress)
-		})
-		if c.consent == "TRUE" && !refuses {
+		if c.consent == "TRUE" && len(m.against(id)) == 0 && !m.isClosed(c.address) {
 			ids = append(ids, id)
 		}
 	}
@@ -126,7 +133,6 @@ func (m *reachModel) change(r *rand.Rand, hoursAgo int) string {
 func (m *reachModel) upsert(r *rand.Rand, id string) string {
 	c := modelContact{1 + r.IntN(modelAddresses), []string{"TRUE", "TRUE", "TRUE", "NULL"}[r.IntN(4)]}
 	m.contacts[id] = c
-	m.readdress(id)
 	return fmt.Sprintf("UPSERT CONTACT '%s' SET email = %s, ok = %s", id, spelledAddress(r, c.address), c.consent)
 }
 

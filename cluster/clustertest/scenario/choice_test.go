@@ -47,7 +47,7 @@ func TestANoHolds(t *testing.T) {
 		"a stranger has subscribed":    {channel + "UNSUBSCRIBE CONTACT 'a' FROM mail AT now() - 1h; SUBSCRIBE ADDRESS 'c@x' TO mail; UPSERT CONTACT 'a' SET email = NULL; UPSERT CONTACT 'a' SET email = 'c@x'", "b"},
 		"a wrong address is corrected": {channel + refuses + strays + moves, "b"},
 		"it is cleared first":          {channel + refuses + strays + "UPSERT CONTACT 'a' SET email = NULL;" + moves, "b"},
-		"it is only cleared":           {channel + refuses + strays + "UPSERT CONTACT 'a' SET email = NULL", ""},
+		"it is only cleared":           {channel + refuses + strays + "UPSERT CONTACT 'a' SET email = NULL", "b"},
 		"a list is repeated meanwhile": {channel + listed + "UPSERT CONTACT 'b' SET email = 'a@x';" + listed + "UPSERT CONTACT 'b' SET email = 'b@x'", "b"},
 		"it was right after all":       {channel + refuses + strays + moves + strays, ""},
 		"refused there too":            {channel + refuses + strays + refuses + moves, ""},
@@ -80,7 +80,7 @@ func TestANoHolds(t *testing.T) {
 		"an expiry":                        {"UPDATE contacts SET since = now() WHERE TRUE; CREATE CHANNEL mail ADDRESS email CONSENT (since > now() - 9d); UPSERT CONTACT 'a' SET since = now() - 10d", "b twin"},
 		"a merged no outlasts a stale yes": {channel + saysNo + "MERGE CONTACT 'a' INTO 'b'; UPSERT CONTACT 'b' SET ok = NULL; UPSERT CONTACT 'b' SET ok = TRUE", ""},
 		"lifted before the merge":          {channel + saysNo + "SUBSCRIBE CONTACT 'twin' TO mail; MERGE CONTACT 'a' INTO 'twin'", "b twin"},
-		"lifted for another address":       {channel + saysNo + "SUBSCRIBE CONTACT 'twin' TO mail; MERGE CONTACT 'a' INTO 'b'", "twin"},
+		"lifted for another address":       {channel + saysNo + "SUBSCRIBE CONTACT 'twin' TO mail; MERGE CONTACT 'a' INTO 'b'", ""},
 		"taken back after merges":          {channel + saysNo + "MERGE CONTACT 'a' INTO 'c'; UPSERT CONTACT 'c' SET ok = TRUE", "b c twin"},
 
 		"an event":             {channel + bye + "TRACK bye FOR 'a';" + moves, "b"},
@@ -119,6 +119,15 @@ func TestRefusalsAreInDumps(t *testing.T) {
 	f.reaches("d")
 	f.answers("SELECT id FROM contacts WHERE NOT REACHABLE BY push", "b")
 	f.refuses("UNSUBSCRIBE ADDRESS 'muster-choices:1:AAAA' FROM mail", "not a row of refusals")
+}
+
+func TestDumpKeepsTheNoThatAMergeHasDropped(t *testing.T) {
+	f := newMailing(t)
+	const target = "UPSERT CONTACT 'b' SET email = 'b@x', ok = TRUE"
+	f.do(target + "; UPSERT CONTACT 'a' SET email = 'a@x', ok = FALSE; CREATE CHANNEL mail ADDRESS email CONSENT (ok); MERGE CONTACT 'a' INTO 'b'")
+	f.do("DROP BASE shop; " + strings.NewReplacer("USE shop;\n", "", ";\n", "; ").Replace(strings.TrimSpace(f.do("SHOW DEFINITIONS"))))
+	f.do(target)
+	f.answers("COUNT REACHABLE BY mail", "0")
 }
 
 // The trigger t is on REACHABLE BY mail, which has b, c, d and e. The addresses of a and c have unsubscribed, that of c in another

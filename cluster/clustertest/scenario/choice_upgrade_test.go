@@ -103,8 +103,8 @@ func (f *mailing) schemaOf(base string) *schema.Schema {
 func (f *mailing) awaitUpgrade(base string) {
 	f.Helper()
 	isUpgraded := func() bool {
-		sch := f.schemaOf(base)
-		return f.node.Tables(sch).Table(sch.Refusals(tables.CommonRefusals)).IsUpgraded()
+		facts := f.node.Tables(f.schemaOf(base)).Facts()
+		return facts.IsComplete() && !strings.Contains(facts.Progress(), "stale")
 	}
 	if !fixture.Eventually(isUpgraded) {
 		f.Fatalf("the refusals of %s are not upgraded", base)
@@ -221,10 +221,18 @@ func TestMergeWaitsForTheUpgradeOfItsSourcesEvents(t *testing.T) {
 // The first release of format 16 stored all rows of persons before those of addresses, and could be killed between them.
 func TestHalfConvertedRefusalsAreCompleted(t *testing.T) {
 	const history = "post unsubscribe a; move a b; UPSERT CONTACT 'd' SET email = 'c@x.example', ok = FALSE"
-	f := newUpgrading(t, "15-refusals-special")
+	f := &upgrading{restoring: newRestoring(t)}
+	f.cfg.ManualFinalize = true // so the tables keep the form of format 16
+	f.notes = f.upgrade("15-refusals-special").Notes
 	wholeName, halfName := f.basesAfter(1, history)
 	f.begin(wholeName)()
-	f.awaitUpgrade(wholeName)
+	isUpgraded := func() bool {
+		sch := f.schemaOf(wholeName)
+		return f.node.Tables(sch).Table(sch.Refusals(tables.CommonRefusals)).IsUpgraded()
+	}
+	if !fixture.Eventually(isUpgraded) {
+		t.Fatal("the refusals are not upgraded")
+	}
 
 	release := f.begin(halfName)
 	whole, half := f.schemaOf(wholeName), f.schemaOf(halfName)
@@ -237,6 +245,8 @@ func TestHalfConvertedRefusalsAreCompleted(t *testing.T) {
 	_, err := f.node.ChangeRows(f.Context(), half.Base, half.Refusals("mail"), &persons)
 	f.check(err)
 	release()
+	f.cfg.ManualFinalize = false
+	f.restart()
 	f.awaitUpgrade(halfName)
 	if got := f.reachable(halfName); got != "" {
 		t.Errorf("%q are reachable; want nobody", got)

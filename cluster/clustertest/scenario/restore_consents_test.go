@@ -25,9 +25,9 @@ func TestRefusalAfterAMergeOutlastsARestore(t *testing.T) {
 		f.do("MERGE CONTACT 'back1' INTO 'back2'; UNSUBSCRIBE CONTACT 'back2' FROM mail; SUBSCRIBE CONTACT 'back2' TO mail")
 		f.backUpBase("") // it compacts the ledger
 		goBack(id)
-		f.reaches("a", "b", "back1", "back2", "old1", "twin")
+		f.reaches("a", "b", "back1", "back2", "twin")
 		f.do("SUBSCRIBE CONTACT 'c1' TO mail; MERGE CONTACT 'w1' INTO 'w2'; UPSERT CONTACT 'w2' SET ok = TRUE")
-		f.reaches("a", "b", "back1", "back2", "c1", "old1", "twin", "w2")
+		f.reaches("a", "b", "back1", "back2", "c1", "twin", "w2")
 	})
 }
 
@@ -46,7 +46,8 @@ func TestRollbackKeepsNoesThatNoChannelSawAsAYes(t *testing.T) {
 	f.reaches("a", "b", "twin")
 	f.do("UPSERT CONTACT 'nulled' SET ok = TRUE")
 	f.reaches("a", "b", "nulled", "twin")
-	f.warns(f.restore(node.OnlineRestore{Replace: true}), `written as true after the backup (1, beginning with ["nulled"])`)
+	f.warns(f.restore(node.OnlineRestore{Replace: true}), `written as true again after the backup (1, beginning with ["nulled"])`)
+	f.reaches("a", "b", "twin")
 }
 
 // After the backup, the consent of a has become false.
@@ -195,11 +196,11 @@ func TestEachRollbackBlocksByItsOwnAddresses(t *testing.T) {
 	after := f.backUpBase("")
 	done := f.restore(node.OnlineRestore{Backup: before, Replace: true})
 	f.warns(done, `after the backup (1, beginning with ["renewed"])`)
-	f.reaches("a", "heir", "renewed", "twin")
+	f.reaches("a", "heir", "twin")
 	waysBack["rollback"](f, after)
 	f.reaches("a", "heir", "twin")
 	waysBack["rollback"](f, before)
-	f.reaches("a", "heir", "renewed", "twin")
+	f.reaches("a", "heir", "twin")
 }
 
 func TestRestoreKeepsTheNoesOfALaterRole(t *testing.T) {

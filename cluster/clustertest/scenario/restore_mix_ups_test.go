@@ -110,7 +110,7 @@ func TestRestoreUndoesOnlyWhatItsBackupShowsAsAMistake(t *testing.T) {
 		f.do("UPSERT CONTACT 'new' SET email = 'repeater@y.example'")
 		goBack(id)
 		f.addConsenting("new", "renumbered")
-		f.reaches("a", "b", "mover", "new", "twin")
+		f.reaches("a", "b", "mover", "new", "renumbered", "twin")
 	})
 }
 

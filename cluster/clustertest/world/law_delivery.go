@@ -109,7 +109,7 @@ func (w *world) dues() []due {
 	all := where(slices.Concat(w.campaignDues(), w.receiptDues()), w.isReachable)
 	all = append(all, w.welcomeDues()...)
 	all = slices.DeleteFunc(all, func(d due) bool {
-		return w.meetsWrongFile(d) || slices.ContainsFunc(w.refusalsOfOthers(d.person, d.to), func(r *choice) bool { return w.mayBeOwn(d.person, r, d.to) })
+		return w.meetsWrongFile(d) || w.mayBeUnmergedRecipient(d) || slices.ContainsFunc(w.refusalsOfOthers(d.person, d.to), func(r *choice) bool { return w.mayBeOwn(d.person, r, d.to) })
 	})
 	mails := w.shopMails()
 	for i, d := range all {
@@ -120,6 +120,12 @@ func (w *world) dues() []due {
 		})
 	}
 	return all
+}
+
+// mayBeUnmergedRecipient says whether a restore may have undone the merge of two recipients of a campaign. Its mail is then held back.
+func (w *world) mayBeUnmergedRecipient(d due) bool {
+	isUndone := func(merge *period) bool { return w.rollbacksOver(merge, d.to) != nil }
+	return d.mailing.isCampaign() && slices.ContainsFunc(slices.Concat(d.person.guest.merged.deliveries, d.person.visitor.merged.deliveries), isUndone)
 }
 
 func (w *world) campaignDues() (all []due) {

@@ -27,6 +27,7 @@ type symptom struct {
 
 var (
 	mailAfterRefusal = symptom{lawOfRefusals, "mail-after-refusal"}
+	wrongCache       = symptom{lawOfRefusals, "wrong-cache"}
 	strangeMail      = symptom{lawOfDelivery, "strange-mail"}
 	missingMail      = symptom{lawOfDelivery, "missing-mail"}
 	secondKey        = symptom{lawOfDelivery, "second-key"}

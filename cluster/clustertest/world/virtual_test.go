@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/httpd"
 	"github.com/musterdb/muster/cluster/intake/load"
+	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/query/ast"
@@ -196,4 +197,20 @@ func (v *virtual) Restore(store string) {
 	v.pauseTriggers.Store(true) // a restored folder needs no such option, but must not pause a second time with it
 	defer v.pauseTriggers.Store(false)
 	v.start(v.all())
+}
+
+func (v *virtual) CacheFaults(base string) []string {
+	n := v.cluster.Node(0)
+	if err := n.SyncCatalog(v.t.Context()); err != nil {
+		return []string{err.Error()}
+	}
+	sch, exists := n.Catalog().Base(base)
+	if !exists {
+		return nil
+	}
+	faults, err := consent.Of(n, sch).Differences(v.t.Context())
+	if err != nil {
+		faults = append(faults, err.Error())
+	}
+	return faults
 }

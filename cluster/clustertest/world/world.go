@@ -285,6 +285,9 @@ func (w *world) judge() {
 		w.judgeHolds(m)
 		w.judgeMailToErased(m)
 	}
+	for _, fault := range w.deployment.CacheFaults(shopBase) {
+		w.violate(wrongCache, nil, "%s", fault)
+	}
 	w.judgeKeys()
 	w.judgeDues()
 	w.judgeErasures(time.Now(), w.ask(allContacts))

@@ -64,7 +64,7 @@ func (m *mapping) writePreset(ctx context.Context) error {
 	w := &presetWrite{mapping: m, provider: m.spec.provider, registry: identity.Of(m.node, m.sch)}
 	w.entities = &entity.Batch{Node: m.node, Locks: &m.entityLocks, Schema: m.sch, Preset: w.Preset, Names: w.names, Query: m.queryBase, Merging: m.cfg.Merging}
 	w.translate()
-	ctx = consent.WrittenBy(ctx, consent.Provider)
+	ctx = node.WrittenBy(ctx, change.ByProvider)
 	steps := []func(context.Context) error{
 		w.followMoves, w.collectRefusals, w.applyWhere, w.collectSubscriptions, w.recall, w.lookUp, w.lookUpMovers, w.followCustomers,
 		w.spreadRefusals, w.createStrangers, w.reportSplits, w.mergeCustomers, w.noteProfiles, w.storeRefusals, w.parkHomeless,

@@ -40,13 +40,17 @@ func (d *Dispatcher) isFrozen(base schema.BaseID) bool {
 	return sch != nil && sch.Options.Frozen
 }
 
-// awaitsUpgrade says whether a base may have opt-outs that its channels do not know yet. consent.UpgradeAll ends that.
+// awaitsUpgrade says whether a base may have opt-outs that its channels do not know yet. consent.KeepAll ends that.
 func (d *Dispatcher) awaitsUpgrade(base schema.BaseID) bool {
 	sch := d.catalog.BaseByID(base)
 	if sch == nil || len(sch.Channels) == 0 {
 		return false
 	}
-	return !d.catalog.Tables(sch).Table(sch.Refusals(tables.CommonRefusals)).IsUpgraded()
+	stored := d.catalog.Tables(sch)
+	if sch.Refusals(tables.FactsTable) != 0 {
+		return !stored.Facts().IsComplete()
+	}
+	return !stored.Table(sch.Refusals(tables.CommonRefusals)).IsUpgraded()
 }
 
 // awaitRelease returns when a trigger's base may send, or ctx has ended. Meanwhile a paused sender reads on, so that SHOW can tell what

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/reach"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
@@ -39,71 +39,96 @@ func (ch *channel) carryOverFrom(name string) (*carryOver, error) {
 }
 
 // refusals returns what a row of the source gives to the target. The copies keep their times, so a later SUBSCRIBE to the target wins.
-func (c *carryOver) refusals(row tables.Choices) (copies []tables.Choice) {
-	row = row.WithoutMergers().InScopeOf(c.definition)
-	for _, refusal := range row.All {
-		// What a person has only brought to an address follows from their own row, and a false consent from the contact's data.
-		if refusal.Stay != 0 || refusal.IsDeclined() || refusal.IsUnconfirmed() || !slices.Contains(row.Standing(refusal.Medium), refusal) {
+func (c *carryOver) refusals(facts reach.Record, key int64) (copies []tables.Fact) {
+	source := facts.On(c.name)
+	standing, side := source.Closing(key, nil), tables.OnlyAddress
+	if key < 0 {
+		standing, side = source.AgainstAnywhere(key), tables.OnlyPerson
+	}
+	if c.definition != nil && c.definition.ConsentOfContact {
+		standing = tables.InContactScope(key, standing)
+	}
+	for _, f := range standing {
+		if !isInRow(&f, key) || f.Reason == tables.ReasonUnconfirmed || countsOn(facts.On(c.target.definition.Name), key, &f) {
 			continue
 		}
-		if refusal.Kind == tables.Withdrawal && !c.hasSameConsent {
-			refusal.Kind = tables.Unsubscribe
-			refusal.Topic = ""
-			refusal.Postdated = 0
-			refusal.IsUndated = true // it was no reaction to a mail
+		if f.Kind == tables.Withdrawal && !c.hasSameConsent {
+			f.Kind, f.Topic, f.Other = tables.Unsubscribe, "", 0
+			f.Traits = f.Traits&^(tables.OfRows|tables.Dated|tables.Dropped) | tables.Undated // it was no reaction to a mail
 		}
-		copies = append(copies, refusal)
+		if f.Channel = c.target.definition.Name; f.Person != 0 && f.Address != 0 {
+			f.Traits |= side
+		}
+		copies = append(copies, f)
 	}
 	return copies
 }
 
+func isInRow(f *tables.Fact, key int64) bool { return f.Keys()[0] == key || f.Keys()[1] == key }
+
+func countsOn(rules *reach.Rules, key int64, fact *tables.Fact) bool {
+	for f := range rules.Facts(key) {
+		if *f == *fact {
+			return true
+		}
+	}
+	return false
+}
+
 // CarryOver gives a declared channel the standing refusals of another, which may have been dropped.
 func (r Record) CarryOver(ctx context.Context, from, to string) error {
-	if err := cmp.Or(r.node.SyncCatalog(ctx), r.awaitUpgrade(ctx)); err != nil {
-		return err
+	err := r.node.NeedVersion(catalog.VersionOfSafeDefaults)
+	if err == nil {
+		_, err = r.call(ctx, carryOverRequest{from, to})
 	}
-	target, err := r.declared(to)
-	if target == nil || err != nil {
-		return cmp.Or(err, error(catalog.ErrStale))
+	return err
+}
+
+type carryOverRequest struct{ From, To string }
+
+func (q carryOverRequest) apply(d *draft, _ *reply) error {
+	target := d.view(q.To)
+	if target == nil {
+		return catalog.ErrStale
 	}
-	c, err := target.carryOverFrom(from)
+	c, err := target.carryOverFrom(q.From)
 	if err != nil {
 		return err
 	}
-	var keys []int64
-	for key := range r.table(from).AllChoices() {
-		keys = append(keys, key)
-	}
-	// Each page reads the source again, because an erasure may have removed a person meanwhile.
-	err = r.editKeys(ctx, to, keys, func(e *edit, key int64) { e.add(key, c.refusals(r.table(from).Choices(key))...) })
-	if err != nil {
-		return err
-	}
-	return target.editContacts(ctx, func(e *edit, c contact) {
-		if e.mayHaveRow(c) && c.Address.Key != 0 {
-			e.link(c.Recipient)
-			e.bringRefusals(c.Recipient, true)
+	before := d.stored
+	for key := range before.RowKeys() {
+		for _, f := range c.refusals(before.Facts, key) {
+			d.add(f)
 		}
-	})
+		if err := d.flushIfFull(); err != nil {
+			return err
+		}
+		if len(d.changed) == 0 {
+			d.forgetContacts()
+		}
+	}
+	return nil
 }
 
 // wouldRefuse says whether the copies would block a recipient. Of the person's refusals only those at such an address count, since
 // leaving text messages is no reason to ask about mail.
-func (c *carryOver) wouldRefuse(source, target *tables.Table, r scalar.Recipient) bool {
-	at := source.Standing(r)
-	ofPerson := slices.DeleteFunc(c.refusals(at.Person), func(refusal tables.Choice) bool { return refusal.Medium != r.Address.Medium })
-	after := target.Standing(r)
-	after.Person = after.Person.With(ofPerson...)
-	after.Address = after.Address.With(c.refusals(at.Address)...)
-	return len(after.InScopeOf(c.target.definition).Refusals()) > 0
+func (c *carryOver) wouldRefuse(facts reach.Record, r scalar.Recipient) bool {
+	var copies []tables.Fact
+	if r.Person != 0 {
+		for _, id := range facts.Kin(r.Person) {
+			copies = append(copies, slices.DeleteFunc(c.refusals(facts, id), func(f tables.Fact) bool { return f.Medium != r.Address.Medium })...)
+		}
+	}
+	copies = slices.Concat(copies, c.refusals(facts, r.Address.Key), c.refusals(facts, r.Address.Spelled))
+	return len(copies) > 0 && len(facts.With(copies...).On(c.target.definition.Name).Refusals(r, nil, c.target.definition.ConsentOfContact)) > 0
 }
 
 // hasMoreRefusals says whether the source refuses some address that the target does not, and would after the copy.
 func (c *carryOver) hasMoreRefusals() bool {
-	target := c.target.table(c.target.definition.Name)
-	stands := func(row tables.Choices) bool { return len(row.InScopeOf(c.target.definition).StandingAnywhere()) > 0 }
-	for key, row := range c.target.table(c.name).AllChoices() {
-		if before := target.Choices(key); !row.OfPerson && !stands(before) && stands(before.With(c.refusals(row)...)) {
+	facts, target := c.target.facts(), c.target.table(c.target.definition.Name)
+	for key := range facts.keys {
+		r := scalar.Recipient{Address: scalar.Address{Key: key, Spelled: key}}
+		if key > 0 && len(target.Standing(r).InScopeOf(c.target.definition).Refusals()) == 0 && c.wouldRefuse(facts.Record, r) {
 			return true
 		}
 	}
@@ -122,7 +147,7 @@ func (r Record) RefusedElsewhere(ctx context.Context, name, audience string, bin
 	}
 	var counted, uncounted []*carryOver
 	for _, other := range tableNames(r.base) {
-		if other == commonTable || other == name || r.table(other).Len() == 0 {
+		if other == commonTable || other == name || r.facts().isEmpty() {
 			continue
 		}
 		c, err := ch.carryOverFrom(other)
@@ -168,18 +193,12 @@ func (ch *channel) countRefused(ctx context.Context, sources []*carryOver, audie
 	if len(sources) == 0 {
 		return nil, nil
 	}
-	target := ch.table(ch.definition.Name)
-	stored := make([]*tables.Table, len(sources))
-	hasRow := make([]func(int64) bool, len(sources))
-	for i, c := range sources {
-		stored[i] = ch.table(c.name)
-		hasRow[i] = stored[i].KeyTest(math.MaxInt)
-	}
+	facts := ch.facts()
 	counts := make([]uint64, len(sources))
 	condition := fmt.Sprintf("(%s) AND REACHABLE BY %s", audience, phrase.WholeName(ch.definition.Name))
 	err := ch.eachRecipient(ctx, ch.definition, condition, bindText, func(r scalar.Recipient) {
 		for i, c := range sources {
-			if (hasRow[i](r.Person) || hasRow[i](r.Address.Key) || hasRow[i](r.Address.Spelled)) && c.wouldRefuse(stored[i], target, r) {
+			if (facts.has(r.Person) || facts.has(r.Address.Key) || facts.has(r.Address.Spelled)) && c.wouldRefuse(facts.Record, r) {
 				counts[i]++
 			}
 		}

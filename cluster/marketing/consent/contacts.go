@@ -19,24 +19,13 @@ import (
 
 // Reading the addresses and consents of contacts.
 
-// answer is what the data of a contact says to a channel.
-type answer uint8
+type answer = channelplan.Answer
 
 const (
-	neverAsked answer = iota
-	yes
-	no
+	neverAsked = channelplan.NeverAsked
+	yes        = channelplan.Yes
+	no         = channelplan.No
 )
-
-func answerOf(isYes, isNo bool) answer {
-	switch {
-	case isNo:
-		return no
-	case isYes:
-		return yes
-	}
-	return neverAsked
-}
 
 // contact is what a channel sees of one. That of an id which nobody has is zero.
 type contact struct {
@@ -98,7 +87,7 @@ func (ch *channel) read(ctx context.Context, ids []string) ([]contact, error) {
 	}
 	if ch.isIndexed() {
 		return contacts, node.ReadRecipients(linearizable(ctx), ch.node, ch.schema(), ch.definition, ids, func(r node.Recipient) {
-			contacts[r.Index] = contact{scalar.Recipient{Person: personKey(ids[r.Index]), Address: r.Address}, answerOf(r.Yes, r.No)}
+			contacts[r.Index] = contact{scalar.Recipient{Person: personKey(ids[r.Index]), Address: r.Address}, channelplan.AnswerOf(r.Yes, r.No)}
 		})
 	}
 	found := make(map[int64]contact, len(ids))
@@ -158,7 +147,7 @@ func visitRows(rec arrow.Record, visit func(id string, c contact)) {
 	isYes, isNo := rec.Column(2).(*array.Boolean), rec.Column(3).(*array.Boolean)
 	for i := range ids.Len() {
 		id := ids.Value(i)
-		visit(id, contact{scalar.RecipientOf(id, addresses.Value(i)), answerOf(isYes.Value(i), isNo.Value(i))})
+		visit(id, contact{scalar.RecipientOf(id, addresses.Value(i)), channelplan.AnswerOf(isYes.Value(i), isNo.Value(i))})
 	}
 }
 
@@ -186,44 +175,30 @@ func (ch *channel) holders(ctx context.Context, keys []int64) (map[int64][]strin
 	})
 }
 
-// maybeShared returns those of some addresses that have several holders, and perhaps a few more. The channel must be indexed.
-func (ch *channel) maybeShared(ctx context.Context, keys []int64) (map[int64]bool, error) {
-	shared, err := node.MaybeShared(linearizable(ctx), ch.node, ch.schema(), ch.definition, keys)
-	isShared := make(map[int64]bool, len(shared))
-	for _, key := range shared {
-		isShared[key] = true
+// channels returns the declared channels.
+func (r Record) channels() (all []*channel, _ error) {
+	definitions := r.schema().Channels
+	for i := range definitions {
+		ch := &channel{Record: r, definition: &definitions[i]}
+		if err := ch.bind(); err != nil {
+			return nil, err
+		}
+		all = append(all, ch)
 	}
-	return isShared, err
+	return all, nil
 }
 
-// readHolders is holders with what the channel sees of them. It leaves out the addresses with fewer than so many. A nil channel
-// finds none.
-func (ch *channel) readHolders(ctx context.Context, keys []int64, fewest int) (_ map[int64][]contact, ids []string, err error) {
-	keys = slices.DeleteFunc(keys, func(key int64) bool { return key == 0 })
-	if ch == nil || len(keys) == 0 {
-		return nil, nil, nil
+// consentTopic identifies the definition under which a withdrawal was read.
+func (ch *channel) consentTopic() string {
+	if ch.topic == "" {
+		ch.topic = channelplan.Topic(ch.consent.No)
 	}
-	if fewest > 1 && ch.isIndexed() {
-		keys, err = node.MaybeShared(linearizable(ctx), ch.node, ch.schema(), ch.definition, keys)
-		if err != nil {
-			return nil, nil, err
-		}
-	}
-	holders, err := ch.holders(ctx, keys)
-	if err != nil {
-		return nil, nil, err
-	}
-	for _, some := range holders {
-		if len(some) >= fewest {
-			ids = append(ids, some...)
-		}
-	}
-	contacts, err := ch.read(ctx, ids)
-	byAddress := map[int64][]contact{}
-	for _, c := range contacts {
-		if c.Address.Key != 0 {
-			byAddress[c.Address.Key] = append(byAddress[c.Address.Key], c)
-		}
-	}
-	return byAddress, ids, err
+	return ch.topic
+}
+
+// hasDeclines says whether a consent that was always false blocks the other contacts at its address.
+func (ch *channel) hasDeclines() bool { return ch.consent.IsOneTerm && !ch.definition.ConsentOfContact }
+
+func (ch *channel) hasAddressOf(other *channel) bool {
+	return plan.String(ch.address.Text) == plan.String(other.address.Text)
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/reach"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
@@ -25,13 +26,16 @@ const dumpedMark = "muster-choices:"
 func Dump(sch *schema.Schema, rows catalog.Tables) iter.Seq2[string, []string] {
 	const bytesAtOnce = 256 << 10
 	return func(yield func(string, []string) bool) {
+		facts := factsIn(sch, rows)
 		for _, name := range slices.Sorted(slices.Values(tableNames(sch))) {
 			var texts []string
 			size := 0
-			for key, choices := range rows.Table(sch.Refusals(name)).AllChoices() {
-				choices = withoutPersons(choices.WithoutMergers())
-				choices.All = slices.DeleteFunc(slices.Clone(choices.All), tables.Choice.IsIntent)
-				if key == tables.UpgradedKey || len(choices.All) == 0 || choices.OfPerson && hasAddress(sch, rows, key) {
+			rules, cache := facts.On(channelOf(name)), rows.Table(sch.Refusals(name))
+			keys := slices.AppendSeq(slices.Collect(facts.keys), cache.RowKeys())
+			slices.Sort(keys)
+			for _, key := range slices.Compact(keys) {
+				choices := dumpedChoices(facts, rules, key, cache.Choices(key))
+				if len(choices.All) == 0 {
 					continue
 				}
 				if size > bytesAtOnce {
@@ -51,19 +55,30 @@ func Dump(sch *schema.Schema, rows catalog.Tables) iter.Seq2[string, []string] {
 	}
 }
 
-func withoutPersons(choices tables.Choices) tables.Choices {
-	for _, c := range choices.All {
-		if !choices.OfPerson && c.Person != 0 {
-			choices = choices.With(tables.Choice{Kind: tables.Erasure, Person: c.Person})
+// dumpedChoices names nobody in the row of an address. cached has what the present holders add to its refusals.
+func dumpedChoices(facts storedFacts, rules *reach.Rules, key int64, cached tables.Choices) tables.Choices {
+	row := tables.Choices{OfPerson: key < 0}
+	if key < 0 && slices.ContainsFunc(facts.Record(key), func(f tables.Fact) bool { return f.Address != 0 }) {
+		return row
+	}
+	for f := range rules.Facts(key) {
+		isStanding := f.Refuses() && (f.Person == 0 && f.Kind != tables.Withdrawal || key > 0 && rules.StandsAtAddress(f, nil))
+		if key < 0 && f.Refuses() {
+			isStanding = f.Kind != tables.Withdrawal || slices.Contains(rules.AgainstAnywhere(key), *f)
+		}
+		if f.Lifts() || isStanding {
+			c := f.Choice(key)
+			c.Recorded, c.Person = f.Recorded(), min(key, 0)
+			row = row.With(c)
 		}
 	}
-	return choices
-}
-
-func hasAddress(sch *schema.Schema, rows catalog.Tables, person int64) bool {
-	return slices.ContainsFunc(tableNames(sch), func(name string) bool {
-		return slices.ContainsFunc(rows.Table(sch.Refusals(name)).Choices(person).All, func(c tables.Choice) bool { return c.Address != 0 && !c.IsIntent() })
-	})
+	for _, c := range cached.StandingAnywhere() {
+		if key > 0 && !c.IsDeclined() && !row.Knows(c) {
+			c.Person, c.Stay = 0, 0
+			row = row.With(c)
+		}
+	}
+	return row
 }
 
 // IsDumped says whether a text is one of Dump, and no address.
@@ -89,21 +104,41 @@ func (r Record) Import(ctx context.Context, table string, texts []string) error 
 		}
 		rows[key] = append(rows[key], choices...)
 	}
-	if err := cmp.Or(r.open(ctx), r.createTable(ctx, table)); err != nil {
-		return err
+	err := r.node.NeedVersion(catalog.VersionOfSafeDefaults)
+	if err == nil {
+		_, err = r.call(ctx, importRequest{channelOf(table), rows})
 	}
-	return r.editAll(ctx, func(e *edit) error {
-		if e.name != table && table != commonTable {
-			return nil
+	return err
+}
+
+type importRequest struct {
+	Channel string
+	Rows    map[int64][]tables.Choice
+}
+
+func (q importRequest) apply(d *draft, _ *reply) error {
+	if q.Channel != "" {
+		if err := d.createTable(d.ctx, q.Channel); err != nil {
+			return err
 		}
-		for key, choices := range rows {
-			for _, c := range choices {
-				// A choice from the future would outlast those that really come later. The clocks of two servers may differ a little.
-				c.Time = min(c.Time, e.clock+calendar.Second)
-				c.Recorded = min(c.Recorded, e.clock+calendar.Second)
-				e.add(key, c)
+	}
+	for key, choices := range q.Rows {
+		row := tables.Choices{OfPerson: key < 0}
+		for _, c := range choices {
+			// A choice from the future would outlast those that really come later. The clocks of two servers may differ a little.
+			c.Time = min(c.Time, d.clock+calendar.Second)
+			c.Recorded = min(c.Recorded, d.clock+calendar.Second)
+			row = row.With(c)
+		}
+		for _, f := range factsOfChoices(key, row.WithoutMergers(), func(int64) tables.Choices { return tables.Choices{} }) {
+			if !slices.Contains(d.row(key), f) { // each channel's rows repeat the choices for all
+				f.Channel = q.Channel
+				d.add(f)
 			}
 		}
-		return nil
-	})
+		if err := d.flushIfFull(); err != nil {
+			return err
+		}
+	}
+	return nil
 }

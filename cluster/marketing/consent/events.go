@@ -185,3 +185,16 @@ func textOf(v schema.Value) string {
 	}
 	return string(scalar.AppendText(nil, v))
 }
+
+// eventsOf returns the types that a definition reads, also through segments and named values.
+func (r Record) eventsOf(definition *schema.Segment) (events []schema.EventID) {
+	for queue, i := []*schema.Segment{definition}, 0; i < len(queue); i++ {
+		events = append(events, queue[i].Events...)
+		for _, id := range queue[i].Uses {
+			if used, exists := r.base.Definition(id); exists && !used.Static() && !slices.Contains(queue, used) {
+				queue = append(queue, used)
+			}
+		}
+	}
+	return events
+}

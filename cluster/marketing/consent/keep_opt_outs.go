@@ -136,10 +136,3 @@ func (ch *channel) judgeCells(ctx context.Context, rows []writtenRow, attr schem
 	}
 	return nil
 }
-
-// wouldLift says whether a yes would lift a withdrawal. That outlasts the attribute's no, even through a deletion of the contact.
-func (ch *channel) wouldLift(was, is contact) bool {
-	w := &consentWrite{channel: ch}
-	w.follow(ch.newEdit(ch.definition.Name), was, is, true, true)
-	return len(w.lifted) > 0
-}

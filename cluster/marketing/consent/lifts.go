@@ -2,6 +2,7 @@ package consent
 
 import (
 	"context"
+	"math"
 	"slices"
 	"sync"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	records "github.com/musterdb/muster/engine/exec/answer"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/change"
@@ -59,20 +61,27 @@ func (l *Lifts) add(persons []int64) {
 	}
 }
 
-// consentAndCount is edit.consent, and notes the person if that has lifted a withdrawal.
-func (w *consentWrite) consentAndCount(e *edit, c contact, isNew bool) {
-	before := e.standingWithdrawals(c)
-	e.consent(c.Recipient, isNew)
-	if before > 0 && e.standingWithdrawals(c) < before {
-		w.lifted = append(w.lifted, c.Person)
+// addSince counts the contacts of a write that have got such a yes between two states of the record. l may be nil.
+func (l *Lifts) addSince(before, after *tables.Table, parts []change.Part) {
+	if l == nil || before.Version() == after.Version() {
+		return
 	}
-}
-
-// standingWithdrawals counts the stored copies of the noes that have followed a yes.
-func (e *edit) standingWithdrawals(c contact) int {
-	return len(slices.DeleteFunc(e.standing(c.Recipient).Refusals(), func(c tables.Choice) bool {
-		return c.Kind != tables.Withdrawal || c.IsDeclined() || c.IsUnconfirmed()
-	}))
+	var persons []int64
+	for _, part := range parts {
+		upsert, isUpsert := part.(*change.Upsert)
+		if !isUpsert {
+			continue
+		}
+		hasFacts := after.KeyTest(upsert.Rows())
+		for _, id := range change.Contacts(upsert) {
+			person := scalar.PersonKey(id)
+			isNew := func(f tables.Fact) bool { return f.Is(tables.Lifting) && !slices.Contains(before.Facts(person), f) }
+			if hasFacts(person) && slices.ContainsFunc(after.Facts(person), isNew) {
+				persons = append(persons, person)
+			}
+		}
+	}
+	l.add(persons)
 }
 
 // MayLift says whether a write of contacts could lift anything.
@@ -90,34 +99,31 @@ func (r Record) ForeseeLifts(ctx context.Context, parts []change.Part) error {
 		return err
 	}
 	for _, ch := range channels {
-		w := &consentWrite{channel: ch, rows: rowsThatWrite(parts, ch.consentAttributes())}
-		if err := w.foresee(ctx); err != nil {
+		if err := ch.foreseeLifts(ctx, rowsThatWrite(parts, ch.consentAttributes())); err != nil {
 			return err
 		}
-		liftsOf(ctx).add(w.lifted)
 	}
 	return nil
 }
 
-// foresee follows each row with the contact that the shard would make of it.
-func (w *consentWrite) foresee(ctx context.Context) error {
-	reader, err := w.newRowReader()
+// foreseeLifts reads each row as the contact that the shard would make of it.
+func (ch *channel) foreseeLifts(ctx context.Context, rows []writtenRow) error {
+	reader, err := ch.newRowReader()
 	if err != nil {
 		return err
 	}
-	isRecorded := w.table(w.definition.Name).KeyTest(len(w.rows))
-	rows := slices.DeleteFunc(w.rows, func(row writtenRow) bool {
+	isRefused := ch.table(ch.definition.Name).KeyTest(len(rows))
+	rows = slices.DeleteFunc(rows, func(row writtenRow) bool {
 		written := reader.read(row)
-		return !isRecorded(written.Person) && !isRecorded(written.Address.Key)
+		return !isRefused(written.Person) && !isRefused(written.Address.Key)
 	})
 	if len(rows) == 0 {
 		return nil
 	}
-	stored, err := w.readValues(ctx, idsOf(rows), w.attributes())
+	stored, err := ch.readValues(ctx, idsOf(rows), ch.attributes())
 	if err != nil {
 		return err
 	}
-	e := w.newEdit(w.definition.Name)
 	for _, row := range rows {
 		values, exists := stored[row.id]
 		if exists && row.part.OnlyNew || !exists && row.part.Existing {
@@ -129,7 +135,9 @@ func (w *consentWrite) foresee(ctx context.Context) error {
 			reader.stored = values
 			was = reader.read(writtenRow{part: &change.Upsert{}, id: row.id})
 		}
-		w.follow(e, was, reader.read(row), true, true)
+		if is := reader.read(row); is.answer == yes && ch.wouldLift(was, is) {
+			liftsOf(ctx).add([]int64{is.Person})
+		}
 	}
 	return nil
 }
@@ -159,5 +167,17 @@ func (ch *channel) readValues(ctx context.Context, ids []string, attrs []plan.At
 			byID[values[schema.AttrIDOf].S] = values
 		}
 		return nil
+	})
+}
+
+// wouldLift says whether a yes would lift a withdrawal. That outlasts the attribute's no, even through a deletion of the contact.
+func (ch *channel) wouldLift(was, is contact) bool {
+	rules := ch.facts().On(ch.definition.Name)
+	isOwn := func(f tables.Fact) bool { return f.Kind == tables.Withdrawal && f.Person == is.Person }
+	if was.answer == yes && !slices.ContainsFunc(rules.Against(is.Person, is.Address.Medium), isOwn) {
+		return false
+	}
+	return rules.WouldLift(tables.Fact{
+		Kind: tables.Consent, Channel: ch.definition.Name, Person: is.Person, Address: is.Address.Key, Medium: is.Address.Medium, Serial: math.MaxInt64,
 	})
 }

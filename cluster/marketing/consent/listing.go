@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
+	"github.com/musterdb/muster/cluster/catalog/reach"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/engine/scalar"
@@ -38,7 +39,9 @@ type Listing []*listedTable
 type listedTable struct {
 	name       string
 	definition *schema.Segment // nil unless its channel is declared
-	stored     *tables.Table
+	facts      storedFacts
+	rules      *reach.Rules
+	cache      *tables.Table
 	contacts   []listedContact // those with a row for the person or an address
 	isPartial  bool            // other contacts were not looked for
 }
@@ -57,8 +60,10 @@ type listedAddress struct {
 
 // List reads a selection under no mask. reserve is told of the bytes that the listing takes.
 func (r Record) List(ctx context.Context, s Selection, reserve func(bytes int64) error) (all Listing, _ error) {
+	rows := r.node.Tables(r.schema())
+	facts := factsIn(r.schema(), rows)
 	for _, name := range s.Tables(r.base) {
-		t := &listedTable{name: name, stored: r.table(name), isPartial: s.Contact != ""}
+		t := &listedTable{name: name, facts: facts, rules: facts.On(channelOf(name)), cache: rows.Table(r.base.Refusals(name)), isPartial: s.Contact != ""}
 		if name != commonTable {
 			t.definition, _ = r.base.Channel(name)
 		}
@@ -66,7 +71,7 @@ func (r Record) List(ctx context.Context, s Selection, reserve func(bytes int64)
 		if t.isPartial {
 			continue
 		}
-		if err := reserve(int64(t.stored.Len()) * listedRowBytes); err != nil {
+		if err := reserve(int64(max(t.cache.Len(), rows.Facts().Len())) * listedRowBytes); err != nil {
 			return nil, err
 		}
 	}
@@ -120,7 +125,7 @@ func (t *listedTable) addContacts(rec arrow.Record, channels []schema.Segment) (
 			}
 		}
 		c := listedContact{person: personKey(ids.Value(row))}
-		if !t.stored.HasChoices(c.person) && !slices.ContainsFunc(addresses, t.hasRowFor) {
+		if !t.facts.has(c.person) && !slices.ContainsFunc(addresses, t.hasRowFor) {
 			continue
 		}
 		c.id = strings.Clone(ids.Value(row))
@@ -135,7 +140,7 @@ func (t *listedTable) addContacts(rec arrow.Record, channels []schema.Segment) (
 }
 
 func (t *listedTable) hasRowFor(a listedAddress) bool {
-	return slices.ContainsFunc(a.keys(), t.stored.HasChoices)
+	return slices.ContainsFunc(a.keys(), t.facts.has) || slices.ContainsFunc(a.keys(), t.cache.HasChoices)
 }
 
 func (a listedAddress) keys() []int64 { return slices.Compact([]int64{a.Key, a.Spelled}) }
@@ -157,16 +162,13 @@ func (l Listing) EachRow(use func([]schema.Value) bool) {
 }
 
 func (e *listedChoice) appendValues(values []schema.Value, channel string) []schema.Value {
-	if channel == commonTable {
-		channel = ""
-	}
 	var origin, topic string
 	if e.IsFromProvider() {
 		origin, topic = e.Origin, e.Topic
-	} else if e.IsUndated {
+	} else if e.Is(tables.Undated) {
 		origin = "undated list"
 	}
-	recorded := e.Recorded
+	recorded := e.Recorded()
 	// A condition on the time of one recording must not take back the others.
 	if e.SpansRecordings() {
 		recorded = 0
@@ -175,10 +177,10 @@ func (e *listedChoice) appendValues(values []schema.Value, channel string) []sch
 	if e.isOfPerson {
 		scope = "contact"
 	}
-	for _, text := range []string{channel, e.contact, e.address, e.Kind.String(), e.Reason, origin, topic} {
+	for _, text := range []string{channelOf(channel), e.contact, e.address, e.Kind.String(), e.Reason, origin, topic} {
 		values = append(values, textOrNull(text))
 	}
-	return append(values, instantOrNull(e.Time), instantOrNull(recorded), boolValue(e.stands), textOrNull(scope), boolValue(e.isInherited))
+	return append(values, instantOrNull(e.Time), instantOrNull(recorded), boolValue(e.stands), textOrNull(scope), boolValue(e.Is(tables.Inherited)))
 }
 
 func textOrNull(text string) schema.Value {

@@ -1,54 +1,52 @@
 package consent
 
 import (
+	"cmp"
+	"hash/maphash"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/catalog/reach"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 )
 
-// One choice is stored under its person and under each address that they have had since. A listing shows it once for each contact whom
-// it concerns, and once without a contact where it concerns none.
+// A listing shows a report once for each contact whom it concerns, and once without a contact where it concerns none.
 
-// place is where a copy of a choice is stored: the key of a row, and the index among its at most 64 choices.
-type place struct {
-	key   int64
-	index int
+// factSet has the hashes of some facts.
+type factSet map[uint64]struct{}
+
+var factSeed = maphash.MakeSeed()
+
+func (s factSet) has(f tables.Fact) bool {
+	_, has := s[maphash.Comparable(factSeed, f)]
+	return has
 }
 
-// places is a set, with a bit for each index.
-type places map[int64]uint64
-
-func (ps places) has(p place) bool { return ps[p.key]>>p.index&1 != 0 }
-
-func (ps places) add(more []place) {
-	for _, p := range more {
-		ps[p.key] |= 1 << p.index
+func (s factSet) add(facts []tables.Fact) {
+	for _, f := range facts {
+		s[maphash.Comparable(factSeed, f)] = struct{}{}
 	}
 }
 
 // listedChoice is a row of names.ChoicesTable.
 type listedChoice struct {
-	tables.Choice
+	tables.Fact
 	contact, address string
 	stands           bool
 	isOfPerson       bool
-	isInherited      bool
-	// isHidden marks what a merged or deleted contact has left, if other rows show its shared copies. It is taken back with those.
+	// isHidden marks what a deleted contact has left, if other rows show its shared facts. It is taken back with those.
 	isHidden bool
 
-	own    []place // the copies in the person's row, and those in their name at addresses
-	shared []place // those that are about whoever has the address
+	own []tables.Fact // in the person's name
+	// shared are those about whoever has the address. A row without any fact shows what another holder's refusal or no does there.
+	shared []tables.Fact
 }
 
 // isListed leaves out the record's own books.
-func isListed(c tables.Choice) bool {
-	isNote := c.Kind == tables.Consent && (c.Topic == byLeaving || c.Time == 0)
-	return c.Kind.String() != "" && !isNote
-}
+func isListed(f *tables.Fact) bool { return f.Kind <= tables.Return && f.Kind.String() != "" }
 
 // entries yields those of the contacts, and then what these have not shown.
 func (t *listedTable) entries(yield func(*listedChoice) bool) {
-	shown := places{}
+	shown := factSet{}
 	for _, c := range t.contacts {
 		for _, e := range t.entriesOf(c) {
 			shown.add(e.own)
@@ -61,14 +59,12 @@ func (t *listedTable) entries(yield func(*listedChoice) bool) {
 	if t.isPartial {
 		return
 	}
-	for key, row := range t.stored.AllChoices() {
-		var rest []*listedChoice
-		if !row.OfPerson {
-			rest = t.entriesOfAddress(key, row, shown)
-		} else if shown[key] == 0 && key != tables.UpgradedKey {
-			rest = t.entriesOfAbsent(key)
+	for key := range t.facts.keys {
+		rest := t.entriesOfAbsent
+		if key > 0 {
+			rest = t.entriesOfAddress
 		}
-		for _, e := range rest {
+		for _, e := range rest(key, shown) {
 			if !yield(e) {
 				return
 			}
@@ -77,9 +73,7 @@ func (t *listedTable) entries(yield func(*listedChoice) bool) {
 }
 
 func (t *listedTable) entriesOf(c listedContact) []*listedChoice {
-	row := t.stored.Choices(c.person)
-	all := t.entriesOfPerson(c, row)
-	t.addFormerAddresses(all, c, row)
+	all := t.entriesOfPerson(c, t.facts.Kin(c.person))
 	for _, a := range c.addresses {
 		for _, key := range a.keys() {
 			all = t.addPresentAddress(all, key, a.text)
@@ -94,120 +88,110 @@ func (t *listedTable) entriesOf(c listedContact) []*listedChoice {
 	return all
 }
 
-// entriesOfPerson groups the copies in a person's row.
-func (t *listedTable) entriesOfPerson(c listedContact, row tables.Choices) (all []*listedChoice) {
-	var standing []tables.Choice
+func (t *listedTable) inScope(key int64, refusals []tables.Fact) []tables.Fact {
+	if t.definition != nil && t.definition.ConsentOfContact {
+		return tables.InContactScope(key, refusals)
+	}
+	return refusals
+}
+
+// entriesOfPerson groups the facts under some ids of a contact by their reports, the latest first.
+func (t *listedTable) entriesOfPerson(c listedContact, ids []int64) (all []*listedChoice) {
+	standing := t.rules.AgainstAnywhere(c.person)
 	if t.definition != nil && c.addresses != nil {
-		standing = row.InScopeOf(t.definition).Standing(c.addresses[0].Medium)
-	} else {
-		standing = row.InScopeOf(t.definition).StandingAnywhere()
+		standing = t.rules.Against(c.person, c.addresses[0].Medium)
 	}
-	for i, stored := range row.All {
-		if !isListed(stored) {
-			continue
+	standing = t.inScope(c.person, standing)
+	for _, id := range ids {
+		for f := range t.rules.Facts(id) {
+			isOfOtherMedium := t.definition != nil && c.addresses != nil && f.Is(tables.Guessed) && !f.IsFromProvider() && !reach.Covers(f, c.addresses[0].Medium)
+			if !isListed(f) || !t.rules.Reaches(f, c.person) || isOfOtherMedium {
+				continue
+			}
+			at := slices.IndexFunc(all, func(e *listedChoice) bool { return e.IsOfSameReport(f) })
+			if at < 0 {
+				at, all = len(all), append(all, &listedChoice{Fact: *f, isOfPerson: f.Kind != tables.Block && f.Kind != tables.Unblock})
+			}
+			e := all[at]
+			e.own, e.stands = append(e.own, *f), e.stands || slices.Contains(standing, *f)
+			for twin := range t.rules.Facts(f.Address) {
+				if twin.Is(tables.OnlyAddress) && twin.IsOfSameReport(f) && (slices.Contains(ids, twin.Person) || twin.Person == f.Other) {
+					e.own = append(e.own, *twin)
+				}
+			}
 		}
-		at := slices.IndexFunc(all, func(e *listedChoice) bool { return e.IsCopyOf(stored) })
-		if at < 0 {
-			at = len(all)
-			all = append(all, &listedChoice{Choice: stored, isOfPerson: !stored.IsOfAddress(), isInherited: isInherited(stored, row)})
-		}
-		all[at].own = append(all[at].own, place{c.person, i})
-		all[at].stands = all[at].stands || slices.Contains(standing, stored)
 	}
+	slices.SortStableFunc(all, func(a, b *listedChoice) int { return cmp.Compare(b.Time, a.Time) })
 	return all
 }
 
-// isInherited says whether a person has a refusal only because data format 16 gave them those of their first address.
-func isInherited(c tables.Choice, row tables.Choices) (inherited bool) {
-	for _, stored := range row.All {
-		if !stored.IsCopyOf(c) || stored.Stay != 0 {
-			continue
-		}
-		if !stored.IsAdopted {
-			return false
-		}
-		inherited = true
+// closing returns the refusals that stand at an address.
+func (t *listedTable) closing(address int64) (standing []tables.Choice) {
+	if t.definition != nil {
+		return t.cache.Choices(address).InScopeOf(t.definition).StandingAnywhere()
 	}
-	return inherited
+	for _, f := range t.rules.Closing(address, nil) {
+		standing = append(standing, f.Choice(address))
+	}
+	return standing
 }
 
-// addFormerAddresses gives a person's entries the copies under any of their ids, at all addresses that their row names.
-func (t *listedTable) addFormerAddresses(all []*listedChoice, c listedContact, row tables.Choices) {
-	var keys []int64
-	ids := []int64{c.person}
-	for _, stored := range row.WithoutMergers().All {
-		if stored.Person != 0 {
-			keys = append(keys, stored.Address)
-			ids = append(ids, stored.Person)
-		}
-	}
-	slices.Sort(keys)
-	for _, key := range slices.Compact(keys) {
-		for i, stored := range t.stored.Choices(key).All {
-			at := slices.IndexFunc(all, func(e *listedChoice) bool { return e.IsCopyOf(stored) })
-			if at >= 0 && slices.Contains(ids, stored.Person) {
-				all[at].own = append(all[at].own, place{key, i})
-			}
-		}
-	}
+func isSameRefusal(c tables.Choice, f *tables.Fact) bool {
+	return c.Kind == f.Kind && c.MadeAt() == f.Time && c.Reason == f.Reason && c.Origin == f.Origin && c.Topic == f.Topic
 }
 
-// addPresentAddress adds the choices at a contact's address. Of those in the names of others, only standing refusals concern it.
+// addPresentAddress adds the choices at a contact's address. Of those in the names of others, only standing refusals and opt-ins concern it.
 func (t *listedTable) addPresentAddress(all []*listedChoice, key int64, address string) []*listedChoice {
-	row := t.stored.Choices(key)
-	standing := row.InScopeOf(t.definition).StandingAnywhere()
-	for i, stored := range row.All {
-		here := place{key, i}
-		stands := slices.Contains(standing, stored)
-		at := slices.IndexFunc(all, func(e *listedChoice) bool { return slices.Contains(e.own, here) })
+	standing := t.closing(key)
+	for f := range t.rules.Facts(key) {
+		stands := slices.ContainsFunc(standing, func(c tables.Choice) bool { return isSameRefusal(c, f) })
+		at := slices.IndexFunc(all, func(e *listedChoice) bool { return slices.Contains(e.own, *f) })
 		if at < 0 {
-			if !isListed(stored) || stored.Person != 0 && !stands {
+			// The address keeps its refusal when an inherited copy is taken back, so these are two rows.
+			at = slices.IndexFunc(all, func(e *listedChoice) bool { return e.IsOfSameReport(f) && !e.Is(tables.Inherited) })
+			if !isListed(f) || f.Person != 0 && !stands && !f.Lifts() && !f.Is(tables.Guessed) {
 				continue
 			}
-			// The address keeps its refusal when an inherited copy is taken back, so these are two rows.
-			at = slices.IndexFunc(all, func(e *listedChoice) bool { return e.IsCopyOf(stored) && !e.isInherited })
 			if at < 0 {
-				at = len(all)
-				all = append(all, &listedChoice{Choice: stored})
+				at, all = len(all), append(all, &listedChoice{Fact: *f})
 			}
-			all[at].shared = append(all[at].shared, here)
+			all[at].shared = append(all[at].shared, *f)
 		}
-		all[at].address = address
-		all[at].stands = all[at].stands || stands
+		all[at].address, all[at].stands = address, all[at].stands || stands
+	}
+	for _, c := range standing {
+		if !slices.ContainsFunc(all, func(e *listedChoice) bool { return isSameRefusal(c, &e.Fact) }) {
+			f := tables.Fact{Kind: c.Kind, Time: c.MadeAt(), Reason: c.Reason, Origin: c.Origin, Topic: c.Topic, Traits: traitIf(c.IsUndated, tables.Undated)}
+			all = append(all, &listedChoice{Fact: f, address: address, stands: true})
+		}
 	}
 	return all
 }
 
 // entriesOfAddress returns the choices at an address that no contact has shown.
-func (t *listedTable) entriesOfAddress(key int64, row tables.Choices, shown places) (all []*listedChoice) {
-	for i, stored := range row.All {
-		if here := (place{key, i}); isListed(stored) && !shown.has(here) {
-			stands := slices.Contains(row.InScopeOf(t.definition).StandingAnywhere(), stored)
-			all = append(all, &listedChoice{Choice: stored, stands: stands, shared: []place{here}})
+func (t *listedTable) entriesOfAddress(key int64, shown factSet) (all []*listedChoice) {
+	for f := range t.rules.Facts(key) {
+		if isListed(f) && !shown.has(*f) {
+			stands := slices.ContainsFunc(t.closing(key), func(c tables.Choice) bool { return isSameRefusal(c, f) })
+			all = append(all, &listedChoice{Fact: *f, stands: stands, shared: []tables.Fact{*f}})
 		}
 	}
 	return all
 }
 
 // entriesOfAbsent returns the choices under an id that no contact has. A load or a restore may bring that contact back.
-func (t *listedTable) entriesOfAbsent(person int64) []*listedChoice {
-	row := t.stored.Choices(person)
-	all := t.entriesOfPerson(listedContact{person: person}, row)
+func (t *listedTable) entriesOfAbsent(person int64, shown factSet) []*listedChoice {
+	all := slices.DeleteFunc(t.entriesOfPerson(listedContact{person: person}, []int64{person}), func(e *listedChoice) bool {
+		return !slices.ContainsFunc(e.own, func(f tables.Fact) bool { return !shown.has(f) })
+	})
 	for _, e := range all {
-		var brought []place
-		for _, p := range e.own {
-			own := row.All[p.index]
-			for i, stored := range t.stored.Choices(own.Address).All {
-				switch {
-				case !stored.IsCopyOf(own), stored.Person != 0 && stored.Person != own.Person:
-				case !e.isInherited:
-					e.shared = append(e.shared, place{own.Address, i})
-				case own.Stay != 0 && stored.IsAdopted:
-					brought = append(brought, place{own.Address, i})
+		for _, own := range e.own {
+			for f := range t.rules.Facts(own.Address) {
+				if f.IsOfSameReport(&own) && (f.Person == 0 || f.Person == person) && !e.Is(tables.Inherited) {
+					e.shared = append(e.shared, *f)
 				}
 			}
 		}
-		e.own = append(e.own, brought...)
 		e.isHidden = e.shared != nil
 	}
 	return all

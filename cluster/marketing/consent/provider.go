@@ -1,11 +1,11 @@
 package consent
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/reach"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/marketing/preset"
 	"github.com/musterdb/muster/engine/scalar"
@@ -33,7 +33,6 @@ func (s Stay) Copies(c tables.Choice, channels []string) (copies []Report) {
 		return nil
 	}
 	c.Medium = scalar.Email
-	c.IsAdopted = false
 	for _, contact := range s.Contacts {
 		copies = append(copies, Report{Choice: c, Channels: channels, Contact: contact})
 	}
@@ -46,13 +45,11 @@ func (r Record) FollowMove(ctx context.Context, src *catalog.Source, stay Stay) 
 		return err
 	}
 	channels := r.FromProvider(src, preset.Choice{}).Channels
-	stored := r.table(cmp.Or(src.Options["channel"], commonTable)).Choices(stay.Address)
-	standing := stored.Standing(scalar.Email)
+	rules := r.facts().On(src.Options["channel"])
 	var reports []Report
-	for _, c := range stored.All {
-		counts := c.Stay == 0 && (slices.Contains(standing, c) || c.IsOptIn())
-		if counts && c.Origin == src.Name {
-			reports = append(reports, stay.Copies(c, channels)...)
+	for f := range rules.Facts(stay.Address) {
+		if f.Origin == src.Name && (f.IsOptIn() || f.Refuses() && rules.StandsAtAddress(f, nil)) {
+			reports = append(reports, stay.Copies(f.Choice(0), channels)...)
 		}
 	}
 	_, err := r.Store(ctx, reports)
@@ -64,13 +61,13 @@ func (r Record) CameLater(report *Report, contact string) bool {
 	if !report.Refuses() || report.IsOfAddress() || r.needsUpgrade() {
 		return false
 	}
-	name := commonTable
-	if len(report.Channels) > 0 {
-		name = report.Channels[0]
+	facts := r.facts()
+	has := func(key int64) bool {
+		return slices.ContainsFunc(facts.Record(key), func(f tables.Fact) bool {
+			return !f.Is(tables.TakesBack) && (f.Channel == "" || report.isFor(f.Channel)) && report.isStoredAs(f.Choice(0))
+		})
 	}
-	table := r.table(name)
-	isRepeat := slices.ContainsFunc(table.Choices(report.At.Key).All, report.isStoredAs)
-	return isRepeat && !slices.ContainsFunc(table.Choices(personKey(contact)).All, report.isStoredAs)
+	return has(report.At.Key) && !slices.ContainsFunc(facts.PresentKin(personKey(contact)), has)
 }
 
 // Lifted is a channel on which a refusal does not stand.
@@ -84,18 +81,32 @@ func (r Record) WhereLifted(report *Report) (all []Lifted) {
 	if report.Kind != tables.Unsubscribe || report.Contact == "" {
 		return nil
 	}
-	channels := r.schema().Channels
+	channels, facts, person := r.schema().Channels, r.facts(), personKey(report.Contact)
+	isUnsubscribe := func(f tables.Fact) bool { return f.Kind == tables.Unsubscribe }
 	for i := range channels {
-		s := r.table(channels[i].Name).Standing(scalar.Recipient{Person: personKey(report.Contact), Address: report.At})
-		s.Medium = report.Medium
-		stands := slices.ContainsFunc(s.Refusals(), func(c tables.Choice) bool { return c.Kind == tables.Unsubscribe })
-		if stands || !report.isFor(channels[i].Name) {
+		rules := facts.On(channels[i].Name)
+		if !report.isFor(channels[i].Name) || slices.ContainsFunc(append(rules.Against(person, report.Medium), rules.Closing(report.At.Key, nil)...), isUnsubscribe) {
 			continue
 		}
-		byName := slices.ContainsFunc(s.Person.All, func(c tables.Choice) bool {
-			return c.Kind == tables.Subscribe && c.Person != 0 && c.Time > report.Time
-		})
+		byName := false
+		for f := range rules.Facts(person) {
+			byName = byName || f.Kind == tables.Subscribe && !f.Is(tables.Guessed) && f.Time > report.Time
+		}
 		all = append(all, Lifted{&channels[i], byName})
 	}
 	return all
+}
+
+// LatestLifter returns the last SUBSCRIBE, opt-in or end of a block that concerns a recipient on a channel, or the zero Choice.
+func (r Record) LatestLifter(channel string, to scalar.Recipient) (latest tables.Choice) {
+	facts := r.facts()
+	rules := facts.On(channel)
+	for _, key := range append([]int64{to.Address.Key, to.Address.Spelled}, facts.PresentKin(to.Person)...) {
+		for f := range rules.Facts(key) {
+			if f.Lifts() && f.Time > latest.Time && (key > 0 || reach.Covers(f, to.Address.Medium)) {
+				latest = f.Choice(key)
+			}
+		}
+	}
+	return latest
 }

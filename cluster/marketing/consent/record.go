@@ -3,10 +3,11 @@ package consent
 import (
 	"cmp"
 	"context"
-	"maps"
+	"iter"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/reach"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/schema"
@@ -28,11 +29,55 @@ func (r Record) schema() *schema.Schema {
 	return cmp.Or(r.node.Catalog().BaseByID(r.base.Base), r.base)
 }
 
-// tableNames returns the names of the record's tables, the common one first. A table outlasts its channel.
-func tableNames(sch *schema.Schema) (names []string) {
+// tableNames returns commonTable, which stands for the choices that name no channel, and all channels that have ever existed. It returns
+// nil for a base without a record.
+func tableNames(sch *schema.Schema) []string {
+	names := oldTableNames(sch)
+	if sch.Refusals(tables.FactsTable) != 0 && !slices.Contains(names, commonTable) {
+		names = slices.Insert(names, 0, commonTable)
+	}
+	return names
+}
+
+// channelOf returns the Channel of the facts that one of tableNames stands for.
+func channelOf(table string) string {
+	if table == commonTable {
+		return ""
+	}
+	return table
+}
+
+func (r Record) factsTable() *tables.Table { return r.node.Tables(r.schema()).Facts() }
+
+// facts returns the record as this node has it now.
+func (r Record) facts() storedFacts { return factsIn(r.schema(), r.node.Tables(r.schema())) }
+
+// storedFacts is a record at one moment.
+type storedFacts struct {
+	reach.Record
+	keys iter.Seq[int64]
+	has  func(key int64) bool
+}
+
+func (s storedFacts) isEmpty() bool {
+	for range s.keys {
+		return false
+	}
+	return true
+}
+
+func factsIn(sch *schema.Schema, rows catalog.Tables) storedFacts {
+	if facts := rows.Facts(); facts.IsComplete() {
+		return storedFacts{facts.Facts, facts.RowKeys(), facts.HasChoices}
+	}
+	return oldTablesOf(sch, rows).asFacts()
+}
+
+// oldTableNames returns those of all tables of refusals but that of the facts, the common one first. A table outlasts its channel.
+func oldTableNames(sch *schema.Schema) (names []string) {
 	for i := range sch.Tables {
 		switch t := &sch.Tables[i]; {
-		case !t.Refusals:
+		case !t.Refusals, t.Name == tables.FactsTable:
 		case t.Name == commonTable:
 			names = slices.Insert(names, 0, t.Name)
 		default:
@@ -51,64 +96,5 @@ func (r Record) createTable(ctx context.Context, name string) error {
 	if r.schema().Refusals(name) != 0 {
 		return nil
 	}
-	_, err := r.node.ChangeSchema(ctx, r.schema().Name, func(now *schema.Schema) (*schema.Schema, error) {
-		if now.Refusals(name) != 0 {
-			return now, nil
-		}
-		next := now.Clone()
-		id := catalog.NextTable(now)
-		next.Tables = append(next.Tables, schema.NewRefusals(id, name, r.node.Clock(now)))
-		next.NextTable = id + 1
-		return next, nil
-	})
-	return err
-}
-
-// editAll changes each table in turn, including those that are created meanwhile.
-func (r Record) editAll(ctx context.Context, apply func(*edit) error) error {
-	for i := 0; i < len(tableNames(r.schema())); i++ {
-		if err := r.edit(ctx, tableNames(r.schema())[i], apply); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// edit changes one table.
-func (r Record) edit(ctx context.Context, name string, apply func(*edit) error) error {
-	e := r.newEdit(name)
-	if err := apply(e); err != nil {
-		return err
-	}
-	return r.store(ctx, name, e.rows())
-}
-
-func (r Record) newEdit(name string) *edit {
-	return &edit{
-		name: name, stored: r.table(name), changed: map[int64]tables.Choices{}, clock: r.node.Clock(r.base),
-		isUpgrading: r.needsUpgrade(),
-	}
-}
-
-// rows returns the changed ones. They may take several commands. Those of persons, whose keys are negative, come last, because a
-// repetition goes by them to tell whether a choice is recorded.
-func (e *edit) rows() (rows []tables.Row) {
-	rows = slices.Clone(e.retractions)
-	for _, key := range slices.Backward(slices.Sorted(maps.Keys(e.changed))) {
-		if choices := e.changed[key]; len(choices.Stored()) > 0 { // a retraction may have emptied it
-			rows = append(rows, choices.Row(key))
-		}
-	}
-	return rows
-}
-
-func (r Record) store(ctx context.Context, table string, rows []tables.Row) error {
-	if len(rows) == 0 {
-		return nil
-	}
-	return inCommands(ctx, rows, func(rows []tables.Row) error {
-		// A refusal does not wait for the end of the load or the merge that has brought it.
-		_, err := r.node.ChangeRows(node.OutsideOperation(ctx), r.base.Base, r.schema().Refusals(table), &tables.Change{Rows: rows})
-		return err
-	})
+	return node.AddRefusalsTable(ctx, r.node, r.schema(), name)
 }

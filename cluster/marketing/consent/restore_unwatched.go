@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 )
 
-// A no may be in events, objects or lists, which a restore discards. The restored consent is then true already, so no write can show a
+// A no may be in a list, or in events or objects that no channel has seen as a yes, and a restore discards these. The restored consent is then true already, so no write can show a
 // new yes, and one of attributes must not count as that. Such a no is therefore kept as an unsubscribe.
 
 // unwatchedNoes has the contacts for whom a channelplan.UnwatchedTerm is false.
@@ -61,7 +61,7 @@ func (noes unwatchedNoes) has(c contact, isAbsent bool) bool {
 }
 
 // keepUnwatchedNoes reads both bases at one clock, so that an expiry is no difference. persons are those of the present base.
-func (c *comparison) keepUnwatchedNoes(ctx context.Context, e *edit, present, restored *channel, persons sortedKeys, inBackup addressBook) error {
+func (c *comparison) keepUnwatchedNoes(ctx context.Context, present, restored *channel, persons sortedKeys, inBackup addressBook) error {
 	clock := present.node.Clock(present.boundTo)
 	noes, err := present.readUnwatchedNoes(ctx, clock, inBackup)
 	if err != nil || len(noes.keys)+len(noes.onlyAt) == 0 {
@@ -71,19 +71,24 @@ func (c *comparison) keepUnwatchedNoes(ctx context.Context, e *edit, present, re
 	if err != nil {
 		return err
 	}
+	name := restored.definition.Name
 	_, err = restored.scanOnce(ctx, whole, nil, func(id string, was contact) {
-		if was.answer != yes || !noes.has(was, !persons.has(was.Person)) || e.hasUnsubscribed(was) {
+		if was.answer != yes || !noes.has(was, !persons.has(was.Person)) || c.hasUnsubscribed(name, was) {
 			return
 		}
-		refusal := tables.Choice{Kind: tables.Unsubscribe, Reason: tables.ReasonKeptByRestore, Person: was.Person}
-		e.record(e.asLatest(refusal, was.Recipient), was.Recipient)
-		c.changes.Unsubscribed[e.name] = append(c.changes.Unsubscribed[e.name], strings.Clone(id))
+		stands, isTakenBack := c.withdrawalOf(restored.definition, was, tables.OfRows)
+		if !stands && !isTakenBack {
+			c.addRefusal(restored.definition, tables.Fact{Kind: tables.Unsubscribe, Reason: tables.ReasonKeptByRestore}, was)
+		}
+		if stands || !isTakenBack {
+			c.unsubscribed[name] = append(c.unsubscribed[name], strings.Clone(id))
+		}
 	})
 	return err
 }
 
-func (e *edit) hasUnsubscribed(c contact) bool {
-	return slices.ContainsFunc(e.choices(c.Person).Standing(c.Address.Medium), func(refusal tables.Choice) bool {
+func (c *comparison) hasUnsubscribed(channel string, was contact) bool {
+	return slices.ContainsFunc(c.facts.On(channel).Against(was.Person, was.Address.Medium), func(refusal tables.Fact) bool {
 		return refusal.Kind == tables.Unsubscribe && refusal.Topic == ""
 	})
 }

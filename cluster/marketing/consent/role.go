@@ -151,9 +151,8 @@ func (c *choiceEvents) countUnapplied(ctx context.Context, ch *schema.Segment, s
 	statement := fmt.Sprintf("SELECT %s, id, concat(%s, '') AS address FROM contacts WHERE %s", at, phrase.WholeName(ch.Address), condition)
 
 	var concerned uint64
-	table := c.table(ch.Name)
 	err := c.selectRows(ctx, statement, func(row selectedRow) error {
-		lastOptIn := table.Standing(scalar.RecipientOf(row.text("id"), row.text("address"))).Deciding(true)
+		lastOptIn := c.LatestLifter(ch.Name, scalar.RecipientOf(row.text("id"), row.text("address")))
 		hasReturned := (lastOptIn.Kind == tables.Subscribe || lastOptIn.IsOptIn() && lastOptIn.Topic == "") && lastOptIn.Time > row.time()
 		if !hasReturned {
 			concerned++

@@ -128,7 +128,7 @@ func (ch *channel) consentAttributes() []plan.Attr { return channelplan.Attribut
 func (r *rowReader) read(row writtenRow) contact {
 	address := r.readAddress(row)
 	isYes := r.holds(r.isYes)
-	return contact{scalar.RecipientOf(row.id, address), answerOf(isYes, !isYes && r.holds(r.isNo))}
+	return contact{scalar.RecipientOf(row.id, address), channelplan.AnswerOf(isYes, !isYes && r.holds(r.isNo))}
 }
 
 func (r *rowReader) readAddress(row writtenRow) string {

@@ -19,10 +19,6 @@ import (
 // originOfSuppression keeps the end of a suppression from lifting a bounce.
 const originOfSuppression = "SUPPRESS"
 
-func isSuppression(c tables.Choice) bool {
-	return c.Kind == tables.Block && c.Origin == originOfSuppression
-}
-
 // oneValue is a contact that has a single attribute.
 type oneValue struct {
 	scalar.NoRow
@@ -68,24 +64,32 @@ func (ch *channel) addressesOf(values []node.AttributeValue) (keys []int64, _ er
 	return keys, nil
 }
 
-func (e *edit) addSuppression(kind tables.ChoiceKind, reason string, key int64) {
-	at := scalar.Recipient{Address: scalar.Address{Key: key, Spelled: key}}
-	e.add(key, e.asLatest(tables.Choice{Kind: kind, Reason: reason, Origin: originOfSuppression}, at))
+func isSuppression(f tables.Fact) bool {
+	return f.Kind == tables.Block && f.Origin == originOfSuppression
+}
+
+func reportOfSuppression(kind tables.ChoiceKind, reason, channel string, address int64) Report {
+	choice := tables.Choice{Kind: kind, Reason: reason, Origin: originOfSuppression}
+	return Report{Choice: choice, IsLatest: true, Channels: []string{channel}, At: scalar.Address{Key: address, Spelled: address}}
 }
 
 // Suppress blocks the addresses among some values.
 func (r Record) Suppress(ctx context.Context, values []node.AttributeValue) error {
 	channels, err := r.channels()
+	if err != nil {
+		return err
+	}
+	var reports []Report
 	for _, ch := range channels {
 		keys, err := ch.addressesOf(values)
 		if err != nil {
 			return err
 		}
-		err = r.editKeys(ctx, ch.definition.Name, keys, func(e *edit, key int64) { e.addSuppression(tables.Block, tables.ReasonSuppressed, key) })
-		if err != nil {
-			return err
+		for _, key := range keys {
+			reports = append(reports, reportOfSuppression(tables.Block, tables.ReasonSuppressed, ch.definition.Name, key))
 		}
 	}
+	_, err = r.Store(ctx, reports)
 	return err
 }
 
@@ -108,18 +112,25 @@ func (r Record) Unsuppress(ctx context.Context, values []node.AttributeValue) er
 		}
 		keys = append(keys, computed...)
 	}
-	return r.editAll(ctx, func(e *edit) error {
+	if err := r.node.SyncCatalog(ctx); err != nil {
+		return err
+	}
+	var reports []Report
+	facts := r.facts()
+	for _, name := range oldTableNames(r.schema()) {
 		for _, key := range keys {
-			if slices.ContainsFunc(e.choices(key).StandingAnywhere(), isSuppression) {
-				e.addSuppression(tables.Unblock, "unsuppressed", key)
+			if name != commonTable && slices.ContainsFunc(facts.On(name).Closing(key, nil), isSuppression) {
+				reports = append(reports, reportOfSuppression(tables.Unblock, "unsuppressed", name, key))
 			}
 		}
-		return nil
-	})
+	}
+	_, err = r.Store(ctx, reports)
+	return err
 }
 
-// blockSuppressed is Suppress for the suppressions from before the channel had its address. Only the contacts still have their values.
-func (ch *channel) blockSuppressed(ctx context.Context) error {
+// unblockedSuppressions returns the reports of Suppress for the suppressions from before the channel had its address. Only the contacts
+// still have their values.
+func (ch *channel) unblockedSuppressions(ctx context.Context) (reports []Report, _ error) {
 	suppressed := ch.node.Catalog().Suppressions(ch.base.Base)
 	found := map[node.AttributeValue]bool{}
 	for _, attr := range ch.suppressible() {
@@ -133,16 +144,24 @@ func (ch *channel) blockSuppressed(ctx context.Context) error {
 			return nil
 		})
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
 	keys, err := ch.addressesOf(slices.Collect(maps.Keys(found)))
-	if err != nil {
+	facts := ch.facts()
+	for _, key := range keys {
+		// A SUBSCRIBE may have lifted it.
+		if !slices.ContainsFunc(facts.Record(key), func(f tables.Fact) bool { return isSuppression(f) && f.Channel == ch.definition.Name }) {
+			reports = append(reports, reportOfSuppression(tables.Block, tables.ReasonSuppressed, ch.definition.Name, key))
+		}
+	}
+	return reports, err
+}
+
+func (d *draft) blockSuppressed(v *view) error {
+	reports, err := v.unblockedSuppressions(d.ctx)
+	if err != nil || reports == nil {
 		return err
 	}
-	return ch.editKeys(ctx, ch.definition.Name, keys, func(e *edit, key int64) {
-		if !slices.ContainsFunc(e.choices(key).All, isSuppression) { // a SUBSCRIBE may have lifted it
-			e.addSuppression(tables.Block, tables.ReasonSuppressed, key)
-		}
-	})
+	return reportsRequest{reports}.apply(d, &reply{})
 }

@@ -217,17 +217,32 @@ func (ch *channel) storeOptOuts(ctx context.Context, part *change.Upsert, optIns
 	if err := ch.storeFormerRows(ctx, former); err != nil || withoutCell == nil {
 		return err
 	}
-	return ch.edit(ctx, ch.definition.Name, func(e *edit) error {
-		for _, r := range withoutCell {
-			isRecorded := slices.ContainsFunc(e.choices(r.Address.Key).Standing(r.Address.Medium), func(c tables.Choice) bool {
-				return c.Kind == tables.Withdrawal && !c.IsDeclined() && c.Person == r.Person
-			})
-			if !isRecorded {
-				e.record(e.asLatest(tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: ch.consentTopic(), Person: r.Person}, r), r)
-			}
+	if ch.hasOldWriter() {
+		return ch.storeOldNoes(ctx, withoutCell)
+	}
+	_, err = ch.call(ctx, noesRequest{ch.definition.Name, withoutCell})
+	return err
+}
+
+// noesRequest has those that no contact can hold.
+type noesRequest struct {
+	Channel    string
+	Recipients []scalar.Recipient
+}
+
+func (q noesRequest) apply(d *draft, _ *reply) error {
+	v := d.view(q.Channel)
+	for i := 0; v != nil && i < len(q.Recipients); i++ {
+		r := q.Recipients[i]
+		isSame := func(f tables.Fact) bool { return f.Kind == tables.Withdrawal && f.Person == r.Person }
+		if !slices.ContainsFunc(d.on(v).Refusals(r, nil, false), isSame) {
+			d.addAsLatest(v.withdrawal(r))
 		}
-		return nil
-	})
+		if err := d.flushIfFull(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // SkipCells has some cells of contacts or objects leave the stored values as they are.

@@ -257,7 +257,7 @@ func (ch termsOfChannel) storedAnswers(ctx context.Context, ids []string) (map[s
 	return answers, ch.node.Select(linearizable(ctx), q, ch.boundTo, func(rec arrow.Record) error {
 		contacts, holds := rec.Column(0).(*array.String), rec.Column(1).(*array.Boolean)
 		for i := range contacts.Len() {
-			a := storedAnswer{answer: answerOf(holds.IsValid(i) && holds.Value(i), holds.IsValid(i) && !holds.Value(i))}
+			a := storedAnswer{answer: channelplan.AnswerOf(holds.IsValid(i) && holds.Value(i), holds.IsValid(i) && !holds.Value(i))}
 			for k, times := range rec.Columns()[2:] {
 				var time int64
 				if times.IsValid(i) {

@@ -4,16 +4,12 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/internal/wait"
-	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/node"
-	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/storage/schema"
@@ -27,9 +23,12 @@ import (
 //
 // A base without channels is upgraded by its first choice instead. A new base takes that way too.
 
-func (r Record) needsUpgrade() bool { return !r.table(commonTable).IsUpgraded() }
+func (r Record) needsUpgrade() bool {
+	facts := r.factsTable()
+	return !facts.IsComplete() && facts.Progress() == "" && !r.table(commonTable).IsUpgraded()
+}
 
-// isUpgradedByLeader says whether UpgradeAll has work in the base.
+// isUpgradedByLeader says whether KeepAll has work in the base.
 func (r Record) isUpgradedByLeader() bool {
 	sch := r.node.Catalog().BaseByID(r.base.Base)
 	return catalog.IsActive(sch) && len(sch.Channels) > 0 && r.needsUpgrade()
@@ -75,11 +74,6 @@ func (r Record) awaitHistoryOf(ctx context.Context, id string) error {
 		return r.awaitUpgrade(ctx)
 	}
 	return r.open(ctx)
-}
-
-// silently returns the context for the changes of an upgrade. Nobody has done anything to leave a segment, so no trigger fires.
-func silently(ctx context.Context) context.Context {
-	return node.WithOperation(ctx, live.Operation{Cause: transition.Definition, Silent: true})
 }
 
 // linkAhead gives the contacts of a write the refusals of their addresses, if the upgrade may not have done that yet.
@@ -129,7 +123,7 @@ func (r Record) convertTables(ctx context.Context, memory reserve.Account) error
 	if err != nil {
 		return err
 	}
-	for _, name := range tableNames(r.schema()) {
+	for _, name := range oldTableNames(r.schema()) {
 		if err := r.convertTable(silently(ctx), name, h); err != nil {
 			return err
 		}
@@ -187,7 +181,7 @@ func (r Record) convertWithoutAddresses(ctx context.Context, name string, h *his
 			return err
 		}
 	}
-	isOnlyTable := len(tableNames(r.schema())) == 1
+	isOnlyTable := len(oldTableNames(r.schema())) == 1
 	return everybody.editContacts(ctx, func(e *edit, c contact) {
 		c.Address = scalar.Address{}
 		if name == commonTable || !survivors.hasSubscribed(h, c.Person, name) {
@@ -215,64 +209,16 @@ func (r Record) markUpgraded(ctx context.Context) error {
 	})
 }
 
-// UpgradeAll upgrades the bases with channels. It runs until ctx ends, because an older base may be thawed or restored at any time, and
-// its mails wait for this.
-func UpgradeAll(ctx context.Context, n *node.Node, log *slog.Logger) {
-	const firstPause, longestPause = time.Second, time.Minute
-	// Listing thousands of bases every second would keep an idle server busy, so this waits for a change of the catalog.
-	var isComplete bool
-	var checked uint64
-	for pause := firstPause; ; {
-		var failure error
-		revision := n.Catalog().Revision()
-		if !isComplete || revision != checked {
-			failure = upgradeActiveBases(ctx, n, log)
-			isComplete = failure == nil
-			checked = revision
-		}
-		if ctx.Err() != nil {
-			return
-		}
-		if failure != nil {
-			log.Warn("the refusals of a base are not upgraded yet, and will be tried again", "error", failure)
-			pause = min(2*pause, longestPause)
-		} else {
-			pause = firstPause
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-		}
-	}
-}
-
-// upgradeActiveBases begins with the small ones, so that their mails do not wait for a large one.
-func upgradeActiveBases(ctx context.Context, n *node.Node, log *slog.Logger) (failure error) {
-	var records []Record
-	for _, sch := range n.Catalog().Bases() {
-		if r := Of(n, sch); r.isUpgradedByLeader() {
-			records = append(records, r)
-		}
-	}
-	slices.SortFunc(records, func(a, b Record) int { return cmp.Compare(a.rowCount(), b.rowCount()) })
-	for _, r := range records {
-		if err := r.upgrade(ctx, log.With("base", r.base.Name)); err != nil {
-			failure = cmp.Or(failure, fmt.Errorf("base %s: %w", r.base.Name, err))
-		}
-	}
-	return failure
-}
-
 func (r Record) rowCount() (rows int) {
-	for _, name := range tableNames(r.schema()) {
+	for _, name := range oldTableNames(r.schema()) {
 		rows += r.table(name).Len()
 	}
 	return rows
 }
 
 // upgrade fails like a statement if memory runs out. The next attempt goes on from there.
-func (r Record) upgrade(ctx context.Context, log *slog.Logger) error {
+func (r Record) upgrade(ctx context.Context) error {
+	log := node.Logger(r.node).With("base", r.base.Name)
 	unlock := node.LockUpgrade(r.node, r.base.Base)
 	defer unlock()
 	log.Info("upgrading the refusals of an older release; mails wait for that", "rows", r.rowCount())

@@ -39,7 +39,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live"
-	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
@@ -131,7 +130,7 @@ func (m *merger) run(ctx context.Context) (Result, error) {
 	}
 	// All reads are linearizable. A stale source would lack events that the journal has.
 	consistency.Of(ctx).Raise()
-	ctx = consent.WrittenBy(ctx, consent.Merge)
+	ctx = node.WrittenBy(ctx, change.ByMerge)
 	// A missing source is done with, unless it has a journal: then an earlier call has deleted it, and failed before its last step.
 	_, exists, err := m.read(ctx, m.source, 0)
 	if err == nil && !exists && m.resumes == 0 && !m.store.Catalog().Merging(m.key(m.source)) {

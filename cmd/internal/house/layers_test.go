@@ -69,6 +69,7 @@ var layers = []layer{
 		{"cluster/auth/serveradmin"},
 		{"cluster/auth", "cluster/catalog/placement"},
 		{"cluster/backup"},
+		{"cluster/catalog/reach"},
 		{"cluster/catalog/tables", "cluster/catalog/guardrules"},
 		{"cluster/replica"},
 		{"cluster/transport/peer", "cluster/admission"},

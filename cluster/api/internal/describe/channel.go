@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
@@ -126,6 +127,9 @@ func (x *Statement) showReach(ctx context.Context, contact ast.Expr, sch *schema
 			return err
 		}
 		choice := x.Node.Catalog().Standing(sch.Base, ch.Name, id, address).Deciding(consents)
+		if !choice.Refuses() {
+			choice = consent.Of(x.Node, sch).LatestLifter(ch.Name, scalar.RecipientOf(id, address))
+		}
 		rows = append(rows, []any{
 			ch.Name, orNil(address), address != "" && consents && !choice.Refuses(), consents, choice.Refuses(),
 			orNil(choice.Reason), instantOrNil(choice.Time), cellIf(choice.IsFromProvider(), choice.Origin), cellIf(choice.IsFromProvider(), orNil(choice.Topic)),

@@ -8,7 +8,6 @@ import (
 	"github.com/musterdb/muster/cluster/admission"
 	"github.com/musterdb/muster/cluster/backup"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/node/internal/datadir"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
 	"github.com/musterdb/muster/cluster/node/internal/membership"
@@ -78,10 +77,10 @@ type Host interface {
 	// BeginErasure adds contacts to the journal of erasures. UnfinishedErasures returns those in it that are deleted.
 	BeginErasure(ctx context.Context, sch *schema.Schema, ids []string) error
 	UnfinishedErasures(ctx context.Context, sch *schema.Schema) ([]string, error)
-	// CompareConsents reads a base and its restored backup, and changes neither. inBackup returns a table of refusals as the backup has it.
-	CompareConsents(ctx context.Context, present, restored *schema.Schema, inBackup func(name string) *tables.Table) (ConsentChanges, error)
-	// FollowAddresses finds what the restored addresses mean for the refusals since the backup. It changes nothing.
-	FollowAddresses(ctx context.Context, restored *schema.Schema, inBackup func(name string) *tables.Table) ([]AddressChanges, error)
+	// CompareConsents reads a base and its restored backup, and changes no contact.
+	CompareConsents(ctx context.Context, present, restored *schema.Schema) (ConsentChanges, error)
+	// FollowRestore fits the record of choices to the restored contacts. It returns those whose later yes is undone, by channel.
+	FollowRestore(ctx context.Context, restored *schema.Schema, how Restoration) (undone map[string][]string, _ error)
 	// GroupsForNewBase returns those that BeginRestore would choose now.
 	GroupsForNewBase(spread int) []rpc.GroupID
 	// PackEvents begins the housekeeping that is due, which makes old events smaller.

@@ -63,8 +63,7 @@ type onlineRestore struct {
 	protector    *protector
 	persons      []int64 // of a copy: the scalar.PersonKey of each contact
 	consents     ConsentChanges
-	publishedAt  int64 // ms; no later than the first write to the new base
-	hasAllNoes   bool  // the consents of all channels were compared with those of original
+	hasAllNoes   bool // the consents of all channels were compared with those of original
 }
 
 // publishAttempts is how often a restore catches up with the erasures that came meanwhile.
@@ -99,7 +98,12 @@ func (o *onlineRestore) run(ctx context.Context) error {
 		return err
 	}
 	// Nodes of the previous release could not read the definitions of a newer backup.
-	if err := o.host.NeedVersion(o.source.cat.ClusterVersion()); err != nil {
+	// Nor does its record of choices follow a restore.
+	needed := o.source.cat.ClusterVersion()
+	if hasRefusals(o.source.base) || hasRefusals(o.cat.BaseByID(o.source.base.Base)) {
+		needed = max(needed, catalog.VersionOfSafeDefaults)
+	}
+	if err := o.host.NeedVersion(needed); err != nil {
 		return err
 	}
 	if err := cmp.Or(o.findOriginal(), o.checkSpread(), o.checkStillFrozen()); err != nil {
@@ -251,7 +255,6 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 		if err := o.protector.keep(ctx, o.presentProtections()); err != nil {
 			return err
 		}
-		o.publishedAt = o.member.Clock()
 		if err := o.propose(ctx, catalog.OpPublishRestore, step); !errors.Is(err, catalog.ErrStale) {
 			return err
 		}

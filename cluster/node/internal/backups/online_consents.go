@@ -1,7 +1,6 @@
 package backups
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -15,11 +14,9 @@ import (
 
 // ConsentChanges is what has happened to the consents that are true in a backup.
 type ConsentChanges struct {
-	// Missing has the withdrawals and mergers that the restored base lacks.
-	Missing []catalog.Protection
-	// Renewed has, by channel, the reachable contacts whose withdrawal a later write of the consent has lifted.
-	Renewed map[string][]string
-	// Unsubscribed has, by channel, the contacts whose no was not in attributes. Missing has it as an unsubscribe.
+	// Missing has the withdrawals and links that the restored base lacks.
+	Missing catalog.Protection
+	// Unsubscribed has, by channel, the contacts whose no was in events, objects or lists. Missing has those that the record lacked.
 	Unsubscribed map[string][]string
 }
 
@@ -29,24 +26,14 @@ func (o *onlineRestore) keepLaterNoes(ctx context.Context) error {
 		// A damaged base is a reason to restore it.
 		o.protector.note("the present consents could not be read, so some that are false may be true again: %v", err)
 	}
-	for _, p := range o.consents.Missing {
-		if err := o.protector.keepRefusals(ctx, nil, p); err != nil {
-			return err
-		}
-	}
-	if err := o.keepRefusalsOfMerged(ctx); err != nil {
+	if err := o.protector.keepRefusals(ctx, nil, o.consents.Missing); err != nil {
 		return err
 	}
-	if !o.isComplete() {
-		if err := o.protector.followAddresses(ctx, o.refusalsInBackup()); err != nil {
-			return err
-		}
+	if err := o.dropAbsentPersons(ctx); err != nil {
+		return err
 	}
-	return o.dropAbsentPersons(ctx)
-}
-
-func (o *onlineRestore) refusalsInBackup() refusalTables {
-	return refusalsOf(o.source.cat, o.source.base.Base)
+	// No query must see the base before its caches have the later refusals.
+	return o.protector.followRestore(ctx, Restoration{IsCopy: o.job.asksForCopy()})
 }
 
 func (o *onlineRestore) compareConsents(ctx context.Context) (err error) {
@@ -54,51 +41,37 @@ func (o *onlineRestore) compareConsents(ctx context.Context) (err error) {
 	if o.original == nil || !hasChannels(restored) || o.isComplete() {
 		return nil
 	}
-	o.consents, err = o.host.CompareConsents(ctx, o.original, restored, o.refusalsInBackup().named)
+	o.consents, err = o.host.CompareConsents(ctx, o.original, restored)
 	o.hasAllNoes = err == nil && len(o.protector.closed) == 0
 	return err
-}
-
-func (o *onlineRestore) keepRefusalsOfMerged(ctx context.Context) error {
-	return o.protector.keepRefusalsOfMerged(ctx, o.refusalsInBackup(), refusalsOf(o.cat, o.target.Base))
 }
 
 // finishNoes runs while the senders are still paused. Publishing a rollback has brought the last refusals, and only a published base
 // writes to the ledger.
 func (o *onlineRestore) finishNoes(ctx context.Context) {
+	missing := o.consents.Missing
+	missing.IsNew = true
 	var err error
 	if o.replaces != 0 {
-		err = o.keepRefusalsOfMerged(ctx)
-		for _, changes := range o.protector.addresses { // the replaced base still had what these remove
-			err = cmp.Or(err, o.protector.keepRefusals(ctx, nil, changes.Refusals))
-		}
-		for _, p := range o.consents.Missing {
-			p.IsNew = true
-			err = cmp.Or(err, o.protector.keepRefusals(ctx, nil, p))
-		}
+		err = o.protector.keepRefusals(ctx, nil, missing)
 	}
 	if err == nil {
-		err = o.protector.recordRestoredMergers(ctx, o.refusalsInBackup(), o.publishedAt)
+		err = o.protector.followRestore(ctx, Restoration{InBackup: o.source.cat.Tables(o.source.base).Facts(), Yeses: o.protector.yeses})
 	}
 	if err != nil {
 		o.protector.note("some refusals may be missing, here or in the ledger; repeat the restore, and then make a backup: %v", err)
 	}
 }
 
-// describeConsents leaves the decision to the operator: a mistaken write looks like a person's own choice.
 func (o *onlineRestore) describeConsents(done *RestoredBase) {
-	for _, channel := range slices.Sorted(maps.Keys(o.consents.Renewed)) {
-		done.warn("the channel %s still reaches those whose withdrawn consent was written as true after the backup (%s); "+
-			"if that write was a mistake, unsubscribe them before you resume", phrase.Name(channel), describeContacts(o.consents.Renewed[channel]))
-	}
 	for _, channel := range slices.Sorted(maps.Keys(o.consents.Unsubscribed)) {
-		done.warn("those whose consent was ended by an event, an object or a list after the backup are now unsubscribed from %s (%s); "+
+		done.warn("those whose consent was ended by an event, an object, a list or a new duplicate after the backup stay refused on %s (%s); "+
 			"a true consent does not lift that, so SUBSCRIBE those who come back", phrase.Name(channel), describeContacts(o.consents.Unsubscribed[channel]))
 	}
 }
 
 func describeContacts(ids []string) string {
-	const mostNamed = 100
+	const mostNamed = 1000
 	ids = slices.Compact(slices.Sorted(slices.Values(ids)))
 	return fmt.Sprintf("%d, beginning with %q", len(ids), ids[:min(len(ids), mostNamed)])
 }

@@ -30,6 +30,7 @@ func (o *onlineRestore) collectPersons(shard *engine.Shard) error {
 	return visitContacts(shard, func(id []byte) { o.persons = append(o.persons, scalar.PersonKey(id)) })
 }
 
+// dropAbsentPersons is for the tables of an older release. Restoration.IsCopy does the same for the facts.
 func (o *onlineRestore) dropAbsentPersons(ctx context.Context) error {
 	if !o.job.asksForCopy() {
 		return nil
@@ -40,7 +41,7 @@ func (o *onlineRestore) dropAbsentPersons(ctx context.Context) error {
 	}
 	slices.Sort(o.persons)
 	for _, t := range sch.Tables {
-		if !t.Refusals {
+		if !t.Refusals || t.Name == tables.FactsTable || o.cat.Tables(sch).Facts().IsComplete() {
 			continue
 		}
 		var removals []tables.Row

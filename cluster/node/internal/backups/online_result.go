@@ -13,7 +13,7 @@ import (
 )
 
 // unrecordedNoes is the warning of a restore that has only the ledger to go by.
-const unrecordedNoes = "a consent that became false after the backup is true again, unless a channel saw its attributes turn from true to false; load the present consents before you send"
+const unrecordedNoes = "a consent that became false after the backup is true again, unless a channel had seen it true, and does not read it from a list; load the present consents before you send"
 
 // result tells the operator what is left to do.
 func (o *onlineRestore) result() RestoredBase {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -25,8 +26,8 @@ type protector struct {
 	closed map[string]bool
 	// stopped has the triggers, campaigns and sources that are not to be resumed, each with the reason.
 	stopped map[catalog.Subject]string
-	// addresses has what followAddresses has changed.
-	addresses []AddressChanges
+	// yeses are those in the ledger, which keepRefusals has left out.
+	yeses tables.Facts
 }
 
 // silentReplay is the operation of the commands that repeat protections. Triggers have fired for these the first time, and would now
@@ -47,14 +48,15 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 		}
 	}()
 	all, err := decodeProtections(stored.Protections...)
-	if err != nil || len(all) == 0 {
+	if err != nil {
 		return err
 	}
-	// The database may have finished its upgrade since the backup.
+	// The database may have finished its upgrade since the backup. Only today's record of choices can follow a restore.
 	needsNewer := func(p catalog.Protection) bool {
 		return (&catalog.Command{Protection: &p}).NeedsVersion() > rs.cat.ClusterVersion()
 	}
-	if slices.ContainsFunc(all, needsNewer) {
+	hasOldRecord := rs.cat.ClusterVersion() < catalog.VersionOfSafeDefaults && slices.ContainsFunc(rs.cat.Bases(), hasRefusals)
+	if hasOldRecord || slices.ContainsFunc(all, needsNewer) {
 		if err := rs.member.Finalize(ctx); err != nil {
 			return err
 		}
@@ -65,7 +67,7 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 	}
 	for _, sch := range rs.cat.Bases() {
 		own := later[rs.cat.Tenant(sch)]
-		if len(own) == 0 || catalog.IsHidden(sch.Name) {
+		if len(own) == 0 && !hasRefusals(sch) || catalog.IsHidden(sch.Name) {
 			continue
 		}
 		// A change that was on its way to the groups in the backup must not become a part of the silent ones.
@@ -73,7 +75,12 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 			return err
 		}
 		pr := rs.newProtector(sch.Base)
-		if err := pr.keepInFolder(ctx, own); err != nil {
+		inBackup := rs.cat.Tables(sch).Facts()
+		err := pr.keep(ctx, own)
+		if err == nil {
+			err = pr.followRestore(ctx, Restoration{InBackup: inBackup, Yeses: pr.yeses, IsFolder: true})
+		}
+		if err != nil {
 			return fmt.Errorf("repeat the unsubscribes, masks and pauses that base %s got after the backup: %w", sch.Name, err)
 		}
 		for _, note := range pr.notes {
@@ -143,16 +150,6 @@ func (pr *protector) note(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(pr.notes, text) {
 		pr.notes = append(pr.notes, text)
 	}
-}
-
-func (pr *protector) keepRefusals(ctx context.Context, _ *schema.Schema, p catalog.Protection) error {
-	for piece := range slices.Chunk(p.Rows, 1) {
-		p.Rows = piece
-		if err := pr.propose(ctx, p); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // keepMask masks the same attribute under its old name, and whatever has its present name. If nothing has, it adds the attribute, or

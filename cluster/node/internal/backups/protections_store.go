@@ -162,7 +162,8 @@ func writeProtections(ctx context.Context, store *backup.Store, salt backup.Salt
 
 func mergeObjects(objects [][]byte) ([]byte, error) {
 	all, err := decodeProtections(objects...)
-	merged := catalog.MergeProtections(all)
+	merged, unreadable := withoutConvertedRefusals(catalog.MergeProtections(all))
+	err = cmp.Or(err, unreadable)
 	for i := range merged {
 		if merged[i].Kind == catalog.RefusalsSubject {
 			err = cmp.Or(err, merged[i].CompactRows())

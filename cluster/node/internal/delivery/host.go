@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/live/watch"
@@ -15,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/node/internal/membership"
 	"github.com/musterdb/muster/cluster/node/internal/rpc"
 	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -55,6 +57,10 @@ type Host interface {
 	// ComputeFields evaluates a select list for some contacts, and sees every write that was acknowledged before. list binds it,
 	// and is called again if the clock or the schema moves on meanwhile.
 	ComputeFields(ctx context.Context, base schema.BaseID, contacts []string, rows map[string]uint32, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error)
+	// IDsOfPersons returns the ids of those contacts that exist, by their scalar.PersonKey.
+	IDsOfPersons(ctx context.Context, sch *schema.Schema, persons []int64) ([]string, error)
+	// Refusals returns those that stand against each of some recipients on a channel.
+	Refusals(ctx context.Context, sch *schema.Schema, channel string, recipients []scalar.Recipient) ([][]tables.Fact, error)
 	// ComputeEventFields is ComputeFields for some events of the type that the select list is over.
 	ComputeEventFields(ctx context.Context, base schema.BaseID, events []eventref.Owned, list func(*schema.Schema) (*plan.Query, error)) ([]fields.Values, error)
 	// SelectFresh is ComputeFields for all rows of a query. emit may get some of them twice.

@@ -5,13 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/live/trigger"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/lex"
@@ -25,7 +28,8 @@ import (
 func (h senderHost) Recipients(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]trigger.Recipient, error) {
 	recipients := make([]trigger.Recipient, len(part))
 	// Each check overrules those before it. That of the channel comes last, and so is the freshest.
-	for _, check := range []func(context.Context, *catalog.Trigger, []catalog.Transition, []trigger.Recipient) error{h.checkSteps, h.checkHoldout, h.checkChannel} {
+	type check func(context.Context, *catalog.Trigger, []catalog.Transition, []trigger.Recipient) error
+	for _, check := range []check{h.checkUndoneMerges, h.checkSteps, h.checkHoldout, h.checkChannel} {
 		if err := check(ctx, t, part, recipients); err != nil {
 			return nil, err
 		}
@@ -68,6 +72,32 @@ func (h senderHost) checkChannel(ctx context.Context, t *catalog.Trigger, part [
 		barUnless(r, v, guard.NoConsent)
 		if r.Address == "" && v.Errors == nil {
 			r.Barred = guard.NoAddress
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return h.checkRefusals(ctx, t, recipients)
+}
+
+// checkRefusals goes by the facts and the present contacts, since the channel's cache may lag behind a write that was cut off.
+func (h senderHost) checkRefusals(ctx context.Context, t *catalog.Trigger, recipients []trigger.Recipient) error {
+	sch := h.d.cat.BaseByID(t.Base)
+	if sch == nil {
+		return catalog.ErrRevised
+	}
+	addressed := make([]scalar.Recipient, len(recipients))
+	for i, r := range recipients {
+		addressed[i] = scalar.RecipientOf(r.Contact, r.Address)
+	}
+	refusals, err := h.d.host.Refusals(ctx, sch, t.Guards.Channel, addressed)
+	for i, some := range refusals {
+		// A contact without consent is barred for that, and its withdrawal would only say so again.
+		isTelling := func(f tables.Fact) bool {
+			return recipients[i].Barred != guard.NoConsent || f.Kind != tables.Withdrawal
+		}
+		if recipients[i].Address != "" && slices.ContainsFunc(some, isTelling) {
+			recipients[i].Barred = guard.Refusal
 		}
 	}
 	return err

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/musterdb/muster/cluster/internal/consentlog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/replica"
 	"github.com/musterdb/muster/engine"
@@ -21,23 +22,25 @@ import (
 // The image of a group: its name and version, the number of dropped bases (u32) and their ids (u32 each) ascending, the
 // number of shards (u32), then for each shard, in order of their bases, its base (u32) and its image in
 // pieces, each preceded by its length (u32), ended by length 0. From version 2 on the shards that have had live segments follow
-// in the same way, each with its live.Image (live_parts.go). An image from another replica ends with an attachment (feeds.go).
+// in the same way, each with its live.Image (live_parts.go). From version 4 on so do the logs of consents. A group that has none
+// writes version 3, which the previous release reads. An image from another replica ends with an attachment (feeds.go).
 // Each entry of the two lists is a replica.Part, and that of a large shard is several (shard_parts.go).
 const (
 	imageName     = "MUSTGRP"
-	imageVersion  = 3
+	imageVersion  = 4
 	maxPiece      = 1 << 20
 	maxImageBases = 1 << 24
 )
 
 // groupImage is the pinned state of a group.
 type groupImage struct {
-	dropped []schema.BaseID
-	bases   []schema.BaseID
-	pins    []*engine.Pin
-	lives   map[schema.BaseID]*live.Image
-	changed map[schema.BaseID]lastChange
-	logger  *slog.Logger
+	dropped  []schema.BaseID
+	bases    []schema.BaseID
+	pins     []*engine.Pin
+	lives    map[schema.BaseID]*live.Image
+	consents map[schema.BaseID]*consentlog.Image
+	changed  map[schema.BaseID]lastChange
+	logger   *slog.Logger
 
 	largeShardBytes int64
 }
@@ -49,6 +52,10 @@ func (m *Machine) Snapshot() (replica.Image, error) {
 	img := &groupImage{dropped: slices.Sorted(maps.Keys(m.dropped)), lives: map[schema.BaseID]*live.Image{}, logger: m.cfg.Live.Feed.Logger}
 	img.largeShardBytes = m.cfg.LargeShardBytes
 	img.changed = maps.Clone(m.changed)
+	img.consents = map[schema.BaseID]*consentlog.Image{}
+	for base, l := range m.consents {
+		img.consents[base] = l.Image()
+	}
 	for base, l := range m.lives {
 		img.lives[base] = l.Image()
 	}
@@ -74,7 +81,11 @@ func (img *groupImage) Release() {
 // WriteTo writes the image.
 func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
 	out := &replica.CountingWriter{To: w}
-	head := binary.LittleEndian.AppendUint32(append([]byte(imageName), '0'+imageVersion), uint32(len(img.dropped)))
+	version := byte(imageVersion)
+	if len(img.consents) == 0 {
+		version--
+	}
+	head := binary.LittleEndian.AppendUint32(append([]byte(imageName), '0'+version), uint32(len(img.dropped)))
 	for _, base := range img.dropped {
 		head = binary.LittleEndian.AppendUint32(head, uint32(base))
 	}
@@ -88,6 +99,9 @@ func (img *groupImage) WriteTo(w io.Writer) (int64, error) {
 		}
 	}
 	err := img.writeLives(out)
+	if err == nil && len(img.consents) > 0 {
+		err = img.writeConsents(out)
+	}
 	return out.Written, err
 }
 
@@ -249,6 +263,7 @@ func (m *Machine) Restore(r io.Reader) error {
 	m.shards = fresh.shards
 	m.dropped = fresh.dropped
 	m.lives = fresh.lives
+	m.consents = fresh.consents
 	m.changed = fresh.changed
 	m.mu.Unlock()
 	m.isEmptied.Store(false)
@@ -320,6 +335,9 @@ func (m *Machine) read(r io.Reader, skipsShard, skipsLive func(schema.BaseID) bo
 			lives[base], err = m.readLive(r, base, version)
 			return err
 		})
+	}
+	if err == nil && version >= 4 {
+		err = readWanted("logs of consents", skipsShard, func(base schema.BaseID) error { return m.readConsents(r, base) })
 	}
 	return lives, err
 }

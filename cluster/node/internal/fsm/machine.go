@@ -6,7 +6,8 @@
 //
 //  1. Read the base's id from the payload, and decode the rest.
 //  2. Find the base's shard, or create it, unless the base was dropped.
-//  3. Apply the change: through the shard's live segments if it has ever had any, and else directly.
+//  3. Apply the change: through the shard's live segments if it has ever had any, and else directly. A base with channels
+//     also logs what that does to consents and addresses.
 //  4. Remember the result under the command's producer, for a retry that comes after a change of leader.
 //
 // Invariants:
@@ -31,6 +32,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/consentlog"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/feed"
 	"github.com/musterdb/muster/cluster/replica/command"
@@ -48,6 +50,8 @@ const (
 	KindData = 2 // an encoded change follows
 	KindLive = 3 // a command of package live follows
 	KindPart = 4 // a live.Operation follows, and an encoded change that is a part of it
+
+	KindConsents = 5 // a command of package consentlog follows
 )
 
 // EncodeData appends the payload of a data command to dst.
@@ -98,6 +102,10 @@ func decodeData(mem *change.Memory, cmd *command.Command) (d data, err error) {
 	return d, err
 }
 
+func (d data) write(stamp int64) consentlog.Write {
+	return consentlog.Write{Parts: d.change.Parts, Header: d.change.Header, Origin: d.op.Origin(), Stamp: stamp}
+}
+
 // Config is what a machine gets from its node.
 type Config struct {
 	Group int
@@ -127,7 +135,8 @@ type Machine struct {
 	// way when its base was dropped must not make a new shard.
 	dropped map[schema.BaseID]bool
 	// lives are the shards that have had live segments, through which their changes go. The map is replaced, never changed.
-	lives map[schema.BaseID]*live.Shard
+	lives    map[schema.BaseID]*live.Shard
+	consents map[schema.BaseID]*consentlog.Log
 
 	changed map[schema.BaseID]lastChange // for Apply, Snapshot and Restore, which never overlap
 
@@ -143,7 +152,10 @@ type Machine struct {
 // New returns a machine without shards.
 func New(cfg Config) *Machine {
 	cfg.LargeShardBytes = cmp.Or(cfg.LargeShardBytes, defaultLargeShardBytes)
-	return &Machine{cfg: cfg, shards: map[schema.BaseID]*engine.Shard{}, dropped: map[schema.BaseID]bool{}, changed: map[schema.BaseID]lastChange{}}
+	return &Machine{
+		cfg: cfg, shards: map[schema.BaseID]*engine.Shard{}, dropped: map[schema.BaseID]bool{}, changed: map[schema.BaseID]lastChange{},
+		consents: map[schema.BaseID]*consentlog.Log{},
+	}
 }
 
 // ResultOf returns what a recent command of a producer gave, or nil if that is not known.
@@ -202,6 +214,8 @@ func (m *Machine) Apply(index uint64, cmd *command.Command) any {
 		res, err = m.applyData(cmd)
 	case KindLive:
 		res, err = m.applyLive(cmd)
+	case KindConsents:
+		res, err = m.applyConsents(cmd)
 	default:
 		err = fmt.Errorf("%w: a command of kind %d", command.ErrVersion, cmd.Kind)
 	}
@@ -238,14 +252,20 @@ func (m *Machine) applyData(cmd *command.Command) (change.Result, error) {
 	if isFrozen(s) && change.RowCount(ch) > 0 && !repeatsErasure(cmd, ch) {
 		return change.Result{}, catalog.ErrFrozen
 	}
-	// Live segments must see every change of their shard, before and after it is committed.
-	if l := m.Live(base); l != nil {
-		if l.Definitions() != nil && change.RowCount(ch) >= BulkRows {
-			defer m.cfg.BulkCores.take()()
-		}
-		return l.ApplyUnder(d.op, ch, cmd.Stamp)
+	l := m.Live(base)
+	if l != nil && l.Definitions() != nil && change.RowCount(ch) >= BulkRows {
+		defer m.cfg.BulkCores.take()()
 	}
-	return s.Apply(ch, cmd.Stamp)
+	var res change.Result
+	m.Consents(base).Follow(s, d.write(cmd.Stamp), func() {
+		// Live segments must see every change of their shard, before and after it is committed.
+		if l != nil {
+			res, err = l.ApplyUnder(d.op, ch, cmd.Stamp)
+		} else {
+			res, err = s.Apply(ch, cmd.Stamp)
+		}
+	})
+	return res, err
 }
 
 // These are logged with the time for which they held the writes of a shard.
@@ -278,7 +298,10 @@ func (m *Machine) applyLive(cmd *command.Command) (any, error) {
 	}
 	before := l.Definitions()
 	version := s.SchemaVersion()
-	res, err := l.Command(cmd.Payload[4:], cmd.Stamp)
+	var res change.Result
+	var err error
+	// The steps of triggers record mails as events, which a consent may read.
+	m.Consents(base).Follow(s, consentlog.Write{Stamp: cmd.Stamp}, func() { res, err = l.Command(cmd.Payload[4:], cmd.Stamp) })
 	if live.IsImport(cmd.Payload[4:]) && l.Feed() == nil { // l has only staged the pieces
 		s.DrawSerials(nil)
 		m.mu.Lock()
@@ -334,6 +357,9 @@ func (m *Machine) ApplyTogether(index uint64, cmds []command.Command) []any {
 		return nil
 	}
 	var done []change.Result
+	if m.Consents(first.base).Concerns(s, first.write(cmds[0].Stamp)) { // an answer between two commands must not be lost
+		return nil
+	}
 	if l := m.Live(first.base); l != nil {
 		done = l.ApplyEvents(first.op, list, cmds[0].Stamp)
 	} else {
@@ -397,6 +423,7 @@ func (m *Machine) drop(base schema.BaseID) {
 	delete(m.shards, base)
 	m.lives = maps.Clone(m.lives)
 	delete(m.lives, base)
+	delete(m.consents, base)
 	m.dropped[base] = true
 	m.mu.Unlock()
 	// Closing may wait for readers, so it happens outside of the lock.

@@ -29,6 +29,9 @@ func CopyBase(w io.Writer, r io.Reader, keep ...schema.BaseID) error {
 	if err == nil && version >= 2 {
 		err = copySection(w, r, keep, "bases with live segments")
 	}
+	if err == nil && version >= 4 {
+		err = copySection(w, r, keep, "logs of consents")
+	}
 	return err
 }
 
