@@ -59,7 +59,8 @@ func (m *merger) recordMissing(ctx context.Context) (exists bool, _ error) {
 	if exists || errors.Is(err, errStale) {
 		return true, nil
 	}
-	return false, cmp.Or(err, m.moveAliases(ctx))
+	// Its choices may have come before any contact, or have outlasted one.
+	return false, cmp.Or(err, m.choices().EndMerge(ctx, m.source, m.target), m.moveAliases(ctx))
 }
 
 // isVisitorsLogin says whether the merge is of the frequent kind. It needs no scan for aliases, since nothing is linked to a visitor, and
