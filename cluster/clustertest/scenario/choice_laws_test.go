@@ -25,6 +25,8 @@ const lawChannels = `CREATE ATTRIBUTE email TEXT; CREATE ATTRIBUTE ok BOOL; CREA
 	CREATE CHANNEL own ADDRESS email CONSENT (ok) WITH (consent_scope = 'contact');
 	CREATE CHANNEL asked ADDRESS email CONSENT (last(answer).given AND NOT DID optout)`
 
+const lawProvider = "provider"
+
 var lawChannelNames = []string{"mail", "own", "asked"}
 
 // lawStep has § for the prefix of its history.
@@ -34,6 +36,7 @@ type lawStep struct {
 	id        string
 	channel   string // of a choice; empty for all
 	reason    string // by which a choice is taken back
+	topic     string // of a provider's report, which has no statement
 }
 
 func drawLawHistory(r *rand.Rand) (steps []lawStep) {
@@ -45,7 +48,7 @@ func drawLawHistory(r *rand.Rand) (steps []lawStep) {
 		steps = append(steps, lawStep{statement: statement, verb: "write", id: id})
 	}
 	for i := range 4 + r.IntN(12) {
-		s := lawStep{id: anyID(), verb: of("write", "write", "write", "move", "move", "event", "unsubscribe", "unsubscribe", "subscribe", "merge", "delete")}
+		s := lawStep{id: anyID(), verb: of("write", "write", "write", "move", "move", "event", "unsubscribe", "unsubscribe", "subscribe", "merge", "delete", "leave", "join")}
 		contact := "'§" + s.id + "'"
 		switch s.verb {
 		case "write":
@@ -54,6 +57,9 @@ func drawLawHistory(r *rand.Rand) (steps []lawStep) {
 			s.statement = "UPSERT CONTACT " + contact + " SET email = " + anyAddress()
 		case "event":
 			s.statement = fmt.Sprintf(of("TRACK answer FOR %s (given = TRUE)", "TRACK answer FOR %s (given = FALSE)", "TRACK optout FOR %s"), contact)
+		case "leave", "join":
+			s.topic = of("news", "offers")
+			s.statement = fmt.Sprintf("-- %s reports that %s wants to %s %s", lawProvider, contact, s.verb, s.topic)
 		case "merge":
 			s.statement = "MERGE CONTACT " + contact + " INTO '§" + anyID() + "'"
 		case "delete":
@@ -116,11 +122,23 @@ func (b lawBase) must(prefix, statement string) string {
 // play returns the steps that have succeeded.
 func (b lawBase) play(prefix string, steps []lawStep) (done []lawStep) {
 	for _, s := range steps {
-		if _, err := b.try(prefix, s.statement); err == nil {
-			done = append(done, s)
+		if s.topic != "" {
+			b.report(prefix, s)
+		} else if _, err := b.try(prefix, s.statement); err != nil {
+			continue
 		}
+		done = append(done, s)
 	}
 	return done
+}
+
+func (b lawBase) report(prefix string, s lawStep) {
+	choice := tables.Choice{Kind: tables.Unsubscribe, Origin: lawProvider, Topic: s.topic, Medium: scalar.Email, Time: b.now.Add(time.Second.Milliseconds())}
+	if s.verb == "join" {
+		choice.Kind = tables.OptIn
+	}
+	_, err := consent.Of(b.node, b.schemaOf(b.name)).Store(b.Context(), []consent.Report{{Choice: choice, Contact: prefix + s.id}})
+	b.check(err)
 }
 
 // reached returns the contacts of a history as channel:id, or with an empty prefix those of all.
@@ -168,11 +186,11 @@ func TestLawsOfChoices(t *testing.T) {
 	}
 }
 
-// mailsNobodyAfterTheirOptOut follows the named contact through merges. Only a SUBSCRIBE can end that refusal.
+// mailsNobodyAfterTheirOptOut follows the named contact through merges. Only a SUBSCRIBE or an opt-in to its topic can end that refusal.
 func (b lawBase) mailsNobodyAfterTheirOptOut(prefix string, steps []lawStep) {
 	reached := b.reached(prefix)
 	for i, s := range steps {
-		if s.verb != "unsubscribe" || s.id == "" || slices.ContainsFunc(steps[:i], func(earlier lawStep) bool { return earlier.verb == "merge" }) {
+		if s.verb != "unsubscribe" && s.verb != "leave" || s.id == "" || slices.ContainsFunc(steps[:i], func(earlier lawStep) bool { return earlier.verb == "merge" }) {
 			continue
 		}
 		ids := []string{s.id}
@@ -182,7 +200,9 @@ func (b lawBase) mailsNobodyAfterTheirOptOut(prefix string, steps []lawStep) {
 			}
 		}
 		for _, channel := range lawChannelNames {
-			mayBeLifted := slices.ContainsFunc(steps[i+1:], func(later lawStep) bool { return later.verb == "subscribe" && later.channel == channel })
+			mayBeLifted := slices.ContainsFunc(steps[i+1:], func(later lawStep) bool {
+				return later.verb == "subscribe" && later.channel == channel || later.verb == "join" && later.topic == s.topic
+			})
 			isMailed := slices.ContainsFunc(ids, func(id string) bool { return slices.Contains(reached, channel+":"+id) })
 			if (s.channel == "" || s.channel == channel) && isMailed && !mayBeLifted {
 				b.Fatalf("%s reaches one of %s after %s, in %s", channel, ids, s.statement, describeSteps(steps))
