@@ -108,9 +108,9 @@ test('a trigger on no channel is named, and obeys refusals once it has one', asy
   const client = await createBase(
     'consent',
     ...people('ann', 'ben'),
-    mailChannel(),
     'CREATE EVENT cart',
-    `CREATE TRIGGER cart ON EVENT cart POST '${receiver.url}' WITH (channel = default)`,
+    `CREATE TRIGGER cart ON EVENT cart POST '${receiver.url}'`,
+    mailChannel(),
     "UNSUBSCRIBE CONTACT 'ann' FROM mail",
   );
   await page.goto('/#/triggers?base=consent');
