@@ -21,6 +21,8 @@ import (
 type baseState struct {
 	keeper  keeper
 	watched atomic.Pointer[watched]
+	// followed is a schema that the caches were seen to follow, and whose consents read no list.
+	followed atomic.Pointer[schema.Schema]
 }
 
 // watched is what the shards follow under a schema.

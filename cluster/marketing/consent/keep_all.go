@@ -81,8 +81,19 @@ func (r Record) isBehind() bool {
 	if json.Unmarshal([]byte(r.factsTable().Progress()), &stored) != nil || stored.Stale || stored.Base != sch.Base || len(stored.Built) != len(sch.Channels) {
 		return true
 	}
+	// Binding the channels of thousands of bases after each change of the catalog would keep a server busy.
+	followed := &stateOf(r.node, sch).followed
+	if followed.Load() == sch {
+		return false
+	}
 	bound, err := r.bindAll()
-	return err != nil || slices.ContainsFunc(bound.all, func(ch *wholeChannel) bool { return stored.Built[ch.name()] != ch.built })
+	if err != nil || slices.ContainsFunc(bound.all, func(ch *wholeChannel) bool { return stored.Built[ch.name()] != ch.built }) {
+		return true
+	}
+	if !slices.ContainsFunc(bound.all, func(ch *wholeChannel) bool { return ch.built.Lists != "" }) {
+		followed.Store(bound.sch)
+	}
+	return false
 }
 
 // forgetDropped frees what the node remembers of the bases that are gone.
