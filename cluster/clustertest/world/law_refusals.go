@@ -34,8 +34,9 @@ func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) 
 			isOfAddress = false
 		}
 		return (isOfPerson || isOfAddress) && !slices.ContainsFunc(w.choices, func(c *choice) bool {
-			// Somebody else at the address can take back only a refusal that names nobody.
-			isEntitled := c.person == r.person || c.address == address && (r.account == nil || r.person.isErased() || c.wish == subscribe)
+			// Somebody else's dated opt-in opens the address, and does not free the person who has refused.
+			opensAddress := !isOfPerson && c.way == byShop
+			isEntitled := c.person == r.person || c.address == address && (r.account == nil || r.person.isErased() || c.wish == subscribe || opensAddress)
 			// A SUBSCRIBE is for all who have its address when it arrives, wherever they have refused.
 			isEntitled = isEntitled || c.wish == subscribe && r.address != address && w.hadOnArrival(r.person, c.address, c)
 			return isEntitled && c.sentBy(to) && c.takesBack(r) && w.mayOverrule(c, r)
