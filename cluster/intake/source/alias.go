@@ -492,7 +492,10 @@ func (w *Writer) mergeConcurrently(ctx context.Context, base *schema.Schema, vis
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			failed[i] = w.cfg.Merge(ctx, base, id, targets[i])
+			// Until the merge is retried, the visitor must not be mailed after an opt-out of its user.
+			if failed[i] = w.cfg.Merge(ctx, base, id, targets[i]); failed[i] != nil {
+				failed[i] = cmp.Or(consent.Of(w.node, base).Link(ctx, id, targets[i]), failed[i])
+			}
 		})
 	}
 	wg.Wait()

@@ -167,14 +167,26 @@ func (r Record) EndMerge(ctx context.Context, source, target string) error {
 	if tableNames(r.schema()) == nil {
 		return nil
 	}
-	_, err := r.call(ctx, linksRequest{personKey(source), personKey(target)})
+	_, err := r.call(ctx, linksRequest{Source: personKey(source), Target: personKey(target)})
 	return err
 }
 
-type linksRequest struct{ Source, Target int64 }
+// Link makes two contacts one person ahead of their merge, which has failed and will be tried again.
+func (r Record) Link(ctx context.Context, source, target string) error {
+	if r.hasOldWriter() || len(r.schema().Channels) == 0 {
+		return nil
+	}
+	_, err := r.call(ctx, linksRequest{Source: personKey(source), Target: personKey(target), IsNeeded: true})
+	return err
+}
+
+type linksRequest struct {
+	Source, Target int64
+	IsNeeded       bool // even if the source has made no choice
+}
 
 func (q linksRequest) apply(d *draft, _ *reply) error {
-	if d.row(q.Source) != nil {
+	if q.IsNeeded || d.row(q.Source) != nil {
 		d.link(q.Source, q.Target)
 	}
 	return nil

@@ -28,7 +28,7 @@ func (o Observer) FollowRestore(ctx context.Context, restored *schema.Schema, ho
 			for _, target := range inBackup.Targets(source) {
 				// An erasure has removed its links, which must not come back.
 				if slices.Contains(now.Kin(source), target) && !slices.Contains(now.Targets(source), target) {
-					q.Links = append(q.Links, linksRequest{source, target})
+					q.Links = append(q.Links, linksRequest{Source: source, Target: target})
 				}
 			}
 		}
