@@ -155,18 +155,24 @@ func (d *draft) standingOnEach(standingOn func(channel string) []tables.Fact) []
 	general := standingOn("")
 	all := slices.Clone(general)
 	for _, name := range tableNames(d.schema())[1:] {
-		standing := standingOn(name)
-		for _, f := range general {
-			if !slices.Contains(standing, f) {
-				all = append(all, f.TakenBackOn(name))
-			}
-		}
-		for _, f := range standing {
-			if !slices.Contains(general, f) {
-				f.Channel = name
-				all = append(all, f)
-			}
-		}
+		all = append(all, differencesOn(name, general, standingOn(name))...)
 	}
 	return all
+}
+
+// differencesOn returns what must be stored beside the general facts so that exactly the wanted ones stand on a channel:
+// a tombstone for each general fact that is not wanted, and a fact of the channel for each wanted one that is not general.
+func differencesOn(channel string, general, wanted []tables.Fact) (differences []tables.Fact) {
+	for _, f := range general {
+		if !slices.Contains(wanted, f) {
+			differences = append(differences, f.TakenBackOn(channel))
+		}
+	}
+	for _, f := range wanted {
+		if !slices.Contains(general, f) {
+			f.Channel = channel
+			differences = append(differences, f)
+		}
+	}
+	return differences
 }

@@ -56,17 +56,7 @@ func (old oldTables) factsOf(key int64) (all []tables.Fact) {
 			all = facts
 			continue
 		}
-		for _, f := range general {
-			if !slices.Contains(facts, f) {
-				all = append(all, f.TakenBackOn(channel))
-			}
-		}
-		for _, f := range facts {
-			if !slices.Contains(general, f) {
-				f.Channel = channel
-				all = append(all, f)
-			}
-		}
+		all = append(all, differencesOn(channel, general, facts)...)
 	}
 	return all
 }
