@@ -56,7 +56,8 @@ func (c *carryOver) refusals(facts reach.Record, key int64) (copies []tables.Fac
 			f.Kind, f.Topic, f.Other = tables.Unsubscribe, "", 0
 			f.Traits = f.Traits&^(tables.OfRows|tables.Dated|tables.Dropped) | tables.Undated // it was no reaction to a mail
 		}
-		if f.Channel = c.target.definition.Name; f.Person != 0 && f.Address != 0 {
+		f.Channel = c.target.definition.Name
+		if f.Person != 0 && f.Address != 0 {
 			f.Traits |= side
 		}
 		copies = append(copies, f)

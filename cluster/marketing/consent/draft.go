@@ -77,7 +77,8 @@ func (d *draft) view(channel string) *view {
 func (d *draft) row(key int64) tables.Facts {
 	row, isRead := d.rows[key]
 	if !isRead && key != 0 {
-		if row, isRead = d.ahead.rows[key]; !isRead {
+		row, isRead = d.ahead.rows[key]
+		if !isRead {
 			row = d.stored.Facts(key)
 		}
 		d.rows[key] = row
