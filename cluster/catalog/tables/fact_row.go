@@ -239,7 +239,8 @@ func WithoutData(rows []Row) (kept []Row, yeses Facts, _ error) {
 				yeses = append(yeses, f)
 			}
 		}
-		if fs = slices.DeleteFunc(fs, func(f Fact) bool { return f.IsData() && !f.Is(TakesBack) }); len(fs) > 0 {
+		fs = slices.DeleteFunc(fs, func(f Fact) bool { return f.IsData() && !f.Is(TakesBack) })
+		if len(fs) > 0 {
 			kept = append(kept, fs.Row(key))
 		}
 	}
