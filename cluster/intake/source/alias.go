@@ -492,8 +492,9 @@ func (w *Writer) mergeConcurrently(ctx context.Context, base *schema.Schema, vis
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-slots }()
-			// Until the merge is retried, the visitor must not be mailed after an opt-out of its user.
-			if failed[i] = w.cfg.Merge(ctx, base, id, targets[i]); failed[i] != nil {
+			failed[i] = w.cfg.Merge(ctx, base, id, targets[i])
+			if failed[i] != nil {
+				// Until the merge is retried, the visitor must not be mailed after an opt-out of its user.
 				failed[i] = cmp.Or(consent.Of(w.node, base).Link(ctx, id, targets[i]), failed[i])
 			}
 		})
