@@ -29,6 +29,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/listener"
+	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -62,7 +63,8 @@ func TestLongAnswers(t *testing.T) {
 		}
 	}
 	// A WATCH gives its sink batches of any size.
-	piece, err := (&sink{options: []ipc.Option{ipc.WithSchema(rows.Schema())}}).Encode(nil, rows)
+	begun := &sink{zoning: rowtext.NewZoning(rows.Schema(), nil), options: []ipc.Option{ipc.WithSchema(rows.Schema())}}
+	piece, err := begun.Encode(nil, rows)
 	d.want("true <nil>", binary.LittleEndian.Uint32(piece) <= maxAnswerMessage && len(piece) > 12e6, err)
 
 	var cancel context.CancelFunc
