@@ -89,6 +89,9 @@ func (r *Rules) Facts(key int64) iter.Seq[*tables.Fact] {
 }
 
 func (r *Rules) counts(f *tables.Fact, row tables.Facts) bool {
+	if f.Is(tables.Awaited) && r.record(f.Person).IsAwaiting() {
+		return false
+	}
 	if f.Is(tables.TakesBack) || f.Channel != "" {
 		return f.Channel == r.channel && !f.Is(tables.TakesBack)
 	}

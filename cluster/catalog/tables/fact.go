@@ -2,6 +2,7 @@ package tables
 
 import (
 	"cmp"
+	"encoding/base64"
 	"slices"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -17,18 +18,20 @@ const FactsTable = "Choices"
 
 // The kinds that only facts have. They keep the record's own books, and no listing shows them. The values are stored.
 const (
-	Arrival    ChoiceKind = endOfKinds + iota // its person has come to its address, or has begun to say no there
-	Deletion                                  // its person was deleted at its address
-	Recreation                                // the id of a deleted person is in use again
-	Lapse                                     // the consent of its person was true, and is now without an answer
-	Release                                   // the consent from which its person has withdrawn is no longer the channel's
-	Opening                                   // its channel was created beside the one in Topic, or while the source Origin named another
-	Completion                                // the record has all that an older release had stored
+	Arrival     ChoiceKind = endOfKinds + iota // its person has come to its address, or has begun to say no there
+	Deletion                                   // its person was deleted at its address
+	Recreation                                 // the id of a deleted person is in use again
+	Lapse                                      // the consent of its person was true, and is now without an answer
+	Release                                    // the consent from which its person has withdrawn is no longer the channel's
+	Opening                                    // its channel was created beside the one in Topic, or while the source Origin named another
+	Completion                                 // the record has all that an older release had stored
+	Expectation                                // a dump knows its address as one of its person's
+	Recognition                                // the contact with the id of its person has come to an address of their Awaited facts
 	endOfFactKinds
 )
 
 // Traits qualify a fact. The values are stored.
-type Traits uint16
+type Traits uint32
 
 // The traits.
 const (
@@ -48,6 +51,7 @@ const (
 	Lasting                             // of a yes: it is from an older release, whose restores have kept it
 	Inherited                           // data format 16 gave it to its person, who came to an address that was already refused
 	ConsentingInRows                    // of a SUBSCRIBE: the other terms of that consent did not say no
+	Awaited                             // it is from a dump, and counts only after the Recognition of its person
 )
 
 // SerialsPerMs is the resolution of Fact.Serial.
@@ -195,6 +199,20 @@ func (fs Facts) With(key int64, f Fact) (_ Facts, isChanged bool) {
 	at, _ := slices.BinarySearchFunc(next, f, compareFacts)
 	return slices.Insert(next, at, f).folded(f).bounded(key, f.Channel), true
 }
+
+// IsAwaiting says whether the row of a person has Awaited facts that do not count yet.
+func (fs Facts) IsAwaiting() bool {
+	return slices.ContainsFunc(fs, func(f Fact) bool { return f.Is(Awaited) }) && !slices.ContainsFunc(fs, func(f Fact) bool { return f.Kind == Recognition })
+}
+
+// Encode returns some facts in the row of a key as a text of letters, digits, - and _. Their order and duplicates do not change it.
+func (fs Facts) Encode(key int64) string {
+	sorted := Facts(slices.Compact(slices.SortedFunc(slices.Values(fs), compareFacts)))
+	return base64.RawURLEncoding.EncodeToString(sorted.appendEncoded(nil, key))
+}
+
+// DecodeFacts reads what Encode has written.
+func DecodeFacts(key int64, encoded string) (Facts, error) { return decodeFacts(key, encoded) }
 
 // erasedID stands for a former id that was erased, while its merge target was not.
 const erasedID = CompletionKey

@@ -8,13 +8,15 @@ import (
 // never frees anybody.
 
 const (
-	// maxFactsOnChannel does not count links and openings.
+	// maxFactsOnChannel does not count links, openings and what recognizes a person of a dump.
 	maxFactsOnChannel = 64
 	// maxFactsBytes keeps an encoded row within schema.MaxTableRow.
 	maxFactsBytes = 40 << 10
 )
 
-func (f *Fact) isStructure() bool { return f.IsLink() || f.Kind == Opening || f.Kind == Completion }
+func (f *Fact) isStructure() bool {
+	return f.IsLink() || f.Kind == Opening || f.Kind == Completion || f.Kind == Expectation || f.Kind == Recognition
+}
 
 // folded bounds the repetitions of a fact, such as those of a nightly file. It keeps the first and the last two, and makes those between
 // them one, which refuses or lifts all that any of them did. It may overwrite fs.

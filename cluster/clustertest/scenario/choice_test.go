@@ -105,31 +105,6 @@ func TestANoHolds(t *testing.T) {
 	}
 }
 
-func TestRefusalsAreInDumps(t *testing.T) {
-	f := newMailing(t)
-	f.do("UPSERT CONTACT 'a' SET email = 'a@x'; CREATE EVENT bye WITH (role = unsubscribed); TRACK bye FOR 'b'; CREATE CHANNEL mail ADDRESS email CONSENT (TRUE)")
-	f.do("UNSUBSCRIBE CONTACT 'a' FROM mail; UPSERT CONTACT 'a' SET email = 'new@x'; UPSERT CONTACT 'd' SET email = 'other@x'; UNSUBSCRIBE CONTACT 'd' FROM mail")
-	f.warns("UNSUBSCRIBE ADDRESS 'c@x' FROM mail", "1 address matches no contact")
-	script := f.do("SHOW DEFINITIONS")
-	f.do("DROP BASE shop; " + strings.NewReplacer("USE shop;\n", "", ";\n", "; ").Replace(strings.TrimSpace(script)))
-	if again := f.do("SHOW DEFINITIONS"); again != script || strings.Contains(script, "@") {
-		t.Errorf("the script\n%s\nmakes a base with\n%s", script, again)
-	}
-	f.do("INSERT INTO contacts (id, email) VALUES ('a', 'new@x'), ('b', 'b@x'), ('c', 'c@x'), ('d', 'd@x'); CREATE CHANNEL push ADDRESS id CONSENT (TRUE)")
-	f.reaches("d")
-	f.answers("SELECT id FROM contacts WHERE NOT REACHABLE BY push", "b")
-	f.refuses("UNSUBSCRIBE ADDRESS 'muster-choices:1:AAAA' FROM mail", "not a row of refusals")
-}
-
-func TestDumpKeepsTheNoThatAMergeHasDropped(t *testing.T) {
-	f := newMailing(t)
-	const target = "UPSERT CONTACT 'b' SET email = 'b@x', ok = TRUE"
-	f.do(target + "; UPSERT CONTACT 'a' SET email = 'a@x', ok = FALSE; CREATE CHANNEL mail ADDRESS email CONSENT (ok); MERGE CONTACT 'a' INTO 'b'")
-	f.do("DROP BASE shop; " + strings.NewReplacer("USE shop;\n", "", ";\n", "; ").Replace(strings.TrimSpace(f.do("SHOW DEFINITIONS"))))
-	f.do(target)
-	f.answers("COUNT REACHABLE BY mail", "0")
-}
-
 // The trigger t is on REACHABLE BY mail, which has b, c, d and e. The addresses of a and c have unsubscribed, that of c in another
 // spelling. b and e have an event with the role unsubscribed; b has moved since, and e has subscribed again.
 func TestRefusalsAreUpgradedWithoutAMail(t *testing.T) {

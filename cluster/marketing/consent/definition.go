@@ -120,7 +120,7 @@ func (d *draft) bindFirstHolders(v *view) error {
 		for _, address := range page {
 			for _, f := range unassigned(address) {
 				for _, h := range v.byAddress[address] {
-					d.add(d.guessed(f, h.Person, tables.Guessed|tables.OnlyPerson))
+					d.addLike(d.guessed(f, h.Person, tables.Guessed|tables.OnlyPerson), f)
 				}
 			}
 			if err := d.flushIfFull(); err != nil {
@@ -134,6 +134,16 @@ func (d *draft) bindFirstHolders(v *view) error {
 		clear(v.byAddress)
 	}
 	return nil
+}
+
+// addLike adds a general fact, and takes it back on the channels on which another at its address is taken back.
+func (d *draft) addLike(f, other tables.Fact) {
+	d.add(f)
+	for _, tombstone := range d.row(other.Address) {
+		if tombstone.Hides(&other) {
+			d.add(f.TakenBackOn(tombstone.Channel))
+		}
+	}
 }
 
 // respellBlocks follows an address that is now computed otherwise from the same attributes. It is as dead as before.

@@ -1,41 +1,54 @@
 package consent
 
 import (
-	"cmp"
 	"context"
 	"iter"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/reach"
 	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/query/calendar"
-	"github.com/musterdb/muster/query/diag"
-	"github.com/musterdb/muster/storage/schema"
 )
 
-// A dump has each row of the record as a text, which UNSUBSCRIBE ADDRESS takes in place of an address. It may be the template for a
-// base in which other people have the same ids. So it has what an erasure of everybody would leave, and of the persons only those whose
-// address no channel knows. The others are blocked by their addresses.
+// A dump has each row of the record as a text, which UNSUBSCRIBE ADDRESS takes in place of an address. The table of all channels has the
+// general facts, and each other table has how its channel differs from these.
+//
+// The dump may be the template for a base in which other people have the same ids. So the row of an address names nobody, and the facts of
+// a person are tables.Awaited: they count once a contact has both that id and one of the person's addresses. Only a person without any
+// known address is recognized by the id alone.
 
-const dumpedMark = "muster-choices:"
+const (
+	dumpedMark = "muster-choices:"
+	// dumpedFactsMark precedes the facts of a row. It is no character of base64url, in which 0.3.0 has written the choices of a row.
+	dumpedFactsMark = "."
+)
 
-// Dump yields the name of each table with the texts of its rows, a part at a time.
-func Dump(sch *schema.Schema, rows catalog.Tables) iter.Seq2[string, []string] {
+// dump is a record, and what its persons' contacts add to it.
+type dump struct {
+	facts storedFacts
+	keys  []int64 // sorted
+	// holders has those of the persons who have a contact, by the Channel of the facts and by address.
+	holders   map[string]map[int64][]reach.Holder
+	addresses map[int64][]int64 // by person, on all channels
+}
+
+// Dump yields the name of each table with the texts of its rows, a part at a time. rows belongs to the record's schema.
+func (r Record) Dump(ctx context.Context, rows catalog.Tables) (iter.Seq2[string, []string], error) {
 	const bytesAtOnce = 256 << 10
+	d := &dump{facts: factsIn(r.base, rows), holders: map[string]map[int64][]reach.Holder{"": {}}, addresses: map[int64][]int64{}}
+	d.keys = slices.Sorted(d.facts.keys)
+	if err := d.readContacts(ctx, r); err != nil {
+		return nil, err
+	}
 	return func(yield func(string, []string) bool) {
-		facts := factsIn(sch, rows)
-		for _, name := range slices.Sorted(slices.Values(tableNames(sch))) {
+		hasRows := false
+		for _, name := range slices.Sorted(slices.Values(tableNames(r.base))) {
 			var texts []string
 			size := 0
-			rules, cache := facts.On(channelOf(name)), rows.Table(sch.Refusals(name))
-			keys := slices.AppendSeq(slices.Collect(facts.keys), cache.RowKeys())
-			slices.Sort(keys)
-			for _, key := range slices.Compact(keys) {
-				choices := dumpedChoices(facts, rules, key, cache.Choices(key))
-				if len(choices.All) == 0 {
+			for _, key := range d.keys {
+				row := d.row(channelOf(name), key)
+				if len(row) == 0 {
 					continue
 				}
 				if size > bytesAtOnce {
@@ -44,101 +57,178 @@ func Dump(sch *schema.Schema, rows catalog.Tables) iter.Seq2[string, []string] {
 					}
 					texts, size = nil, 0
 				}
-				text := dumpedMark + strconv.FormatInt(key, 10) + ":" + choices.Encode()
-				texts = append(texts, text)
-				size += len(text)
+				text := dumpedText(key, row)
+				texts, size, hasRows = append(texts, text), size+len(text), true
+			}
+			// Without a table, the channel would count as new, and so would not get the general refusals that the others have lifted.
+			if texts == nil && hasRows {
+				texts = []string{dumpedText(0, nil)}
 			}
 			if texts != nil && !yield(name, texts) {
 				return
 			}
 		}
-	}
+	}, nil
 }
 
-// dumpedChoices names nobody in the row of an address. cached has what the present holders add to its refusals.
-func dumpedChoices(facts storedFacts, rules *reach.Rules, key int64, cached tables.Choices) tables.Choices {
-	row := tables.Choices{OfPerson: key < 0}
-	if key < 0 && slices.ContainsFunc(facts.Record(key), func(f tables.Fact) bool { return f.Address != 0 }) {
-		return row
-	}
-	for f := range rules.Facts(key) {
-		isStanding := f.Refuses() && (f.Person == 0 && f.Kind != tables.Withdrawal || key > 0 && rules.StandsAtAddress(f, nil))
-		if key < 0 && f.Refuses() {
-			isStanding = f.Kind != tables.Withdrawal || slices.Contains(rules.AgainstAnywhere(key), *f)
-		}
-		if f.Lifts() || isStanding {
-			c := f.Choice(key)
-			c.Recorded, c.Person = f.Recorded(), min(key, 0)
-			row = row.With(c)
-		}
-	}
-	for _, c := range cached.StandingAnywhere() {
-		if key > 0 && !c.IsDeclined() && !row.Knows(c) {
-			c.Person, c.Stay = 0, 0
-			row = row.With(c)
-		}
-	}
-	return row
+func dumpedText(key int64, row tables.Facts) string {
+	return dumpedMark + strconv.FormatInt(key, 10) + ":" + dumpedFactsMark + row.Encode(key)
 }
 
-// IsDumped says whether a text is one of Dump, and no address.
-func IsDumped(text string) bool { return strings.HasPrefix(text, dumpedMark) }
-
-// Import adds the rows of a dump to a table, whose channel need not be declared.
-func (r Record) Import(ctx context.Context, table string, texts []string) error {
-	table = cmp.Or(table, commonTable)
-	if table != commonTable {
-		table = strings.ToLower(table)
+// readContacts finds the present addresses of the persons, which the record need not have.
+func (d *dump) readContacts(ctx context.Context, r Record) error {
+	persons := sortedKeys(slices.DeleteFunc(slices.Clone(personsAmong(d.keys)), d.isOnlyAwaited))
+	if len(persons) == 0 {
+		return nil
 	}
-	if names := tableNames(r.schema()); len(names) > schema.MaxChannels && !slices.Contains(names, table) {
-		return diag.New(diag.Limit, diag.Span{}, "a base takes the refusals of at most %d channels", schema.MaxChannels).WithHint("check the channel's name")
+	channels, err := r.channels()
+	if err != nil {
+		return err
 	}
-	rows := map[int64][]tables.Choice{}
-	for i, text := range texts {
-		digits, encoded, _ := strings.Cut(strings.TrimPrefix(text, dumpedMark), ":")
-		key, err := strconv.ParseInt(digits, 10, 64)
-		choices, ok := tables.DecodeChoices(encoded)
-		if err != nil || !ok || slices.ContainsFunc(choices, tables.Choice.Removes) {
-			return diag.New(diag.Invalid, diag.Span{}, "value %d is not a row of refusals as SHOW DEFINITIONS writes it", i+1).
-				WithHint("dump the base again, and write plain addresses in a statement of their own")
-		}
-		rows[key] = append(rows[key], choices...)
-	}
-	err := r.node.NeedVersion(catalog.VersionOfSafeDefaults)
-	if err == nil {
-		_, err = r.call(ctx, importRequest{channelOf(table), rows})
-	}
-	return err
-}
-
-type importRequest struct {
-	Channel string
-	Rows    map[int64][]tables.Choice
-}
-
-func (q importRequest) apply(d *draft, _ *reply) error {
-	if q.Channel != "" {
-		if err := d.createTable(d.ctx, q.Channel); err != nil {
-			return err
-		}
-	}
-	for key, choices := range q.Rows {
-		row := tables.Choices{OfPerson: key < 0}
-		for _, c := range choices {
-			// A choice from the future would outlast those that really come later. The clocks of two servers may differ a little.
-			c.Time = min(c.Time, d.clock+calendar.Second)
-			c.Recorded = min(c.Recorded, d.clock+calendar.Second)
-			row = row.With(c)
-		}
-		for _, f := range factsOfChoices(key, row.WithoutMergers(), func(int64) tables.Choices { return tables.Choices{} }) {
-			if !slices.Contains(d.row(key), f) { // each channel's rows repeat the choices for all
-				f.Channel = q.Channel
-				d.add(f)
+	scanned := map[string]map[int64][]reach.Holder{} // by the name of the address
+	for _, ch := range channels {
+		holders, isScanned := scanned[ch.definition.Address]
+		if !isScanned {
+			holders = map[int64][]reach.Holder{}
+			err := ch.scan(ctx, nil, func(_ string, c contact) {
+				if at := c.Address.Key; at != 0 && persons.has(c.Person) {
+					holder := reach.Holder{Person: c.Person, Medium: c.Address.Medium}
+					holders[at], d.holders[""][at] = append(holders[at], holder), append(d.holders[""][at], holder)
+					d.addresses[c.Person] = append(d.addresses[c.Person], at)
+				}
+			})
+			if err != nil {
+				return err
 			}
 		}
-		if err := d.flushIfFull(); err != nil {
-			return err
+		scanned[ch.definition.Address], d.holders[ch.definition.Name] = holders, holders
+	}
+	for address := range d.holders[""] {
+		d.keys = append(d.keys, address)
+	}
+	slices.Sort(d.keys)
+	d.keys = slices.Compact(d.keys)
+	return nil
+}
+
+// isOnlyAwaited says whether all choices under an id are from an earlier dump, whose person has not come. A contact with that id is
+// somebody else.
+func (d *dump) isOnlyAwaited(person int64) bool {
+	row := d.facts.Record(person)
+	isOwn := func(f tables.Fact) bool { return !f.Is(tables.Awaited) && (f.Refuses() || f.Lifts() || f.IsLink()) }
+	return row.IsAwaiting() && !slices.ContainsFunc(row, isOwn)
+}
+
+// row returns the facts of a key in the table of a channel. They do not name that channel, since their statement does.
+func (d *dump) row(channel string, key int64) []tables.Fact {
+	choicesOn := d.choicesAt
+	if key < 0 {
+		choicesOn = d.choicesOf
+	}
+	row := choicesOn("", key)
+	if channel != "" {
+		row = differencesOn(channel, row, choicesOn(channel, key))
+	}
+	for i := range row {
+		row[i].Channel = ""
+	}
+	if key > 0 || len(row) == 0 {
+		return row
+	}
+	return d.awaiting(key, row)
+}
+
+// choicesAt returns those that count at an address, including the refusals that its holders have brought.
+func (d *dump) choicesAt(channel string, address int64) []tables.Fact {
+	rules := d.facts.On(channel)
+	var lifts, refusals []tables.Fact
+	for f := range rules.Facts(address) {
+		if f.Lifts() {
+			lifts = append(lifts, withoutChannel(anonymous(*f, address)))
+		} else if f.Refuses() {
+			refusals = append(refusals, withoutChannel(anonymous(*f, address)))
 		}
 	}
-	return nil
+	// A lifted refusal is history, which is kept if it stays lifted without what the dump leaves out.
+	refusals = slices.DeleteFunc(refusals, func(f tables.Fact) bool { return rulesOfRow(address, lifts).StandsAtAddress(&f, nil) })
+	for _, f := range rules.Closing(address, d.holders[channel][address]) {
+		refusals = append(refusals, withoutChannel(anonymous(f, address)))
+	}
+	return append(lifts, refusals...)
+}
+
+// choicesOf returns those that count for a person, including the refusals that merges have brought.
+func (d *dump) choicesOf(channel string, person int64) []tables.Fact {
+	record := d.facts.Record
+	if d.isOnlyAwaited(person) {
+		record = record.With(tables.Fact{Kind: tables.Recognition, Person: person})
+	}
+	rules := record.On(channel)
+	standing := slices.DeleteFunc(rules.AgainstAnywhere(person), func(f tables.Fact) bool { return f.Reason == tables.ReasonUnconfirmed })
+	var lifts, refusals []tables.Fact
+	for f := range rules.Facts(person) {
+		// Under one id, it would lift a refusal that it does not lift across a merge.
+		mayLiftMore := slices.ContainsFunc(standing, func(refusal tables.Fact) bool { return refusal.Person != person && refusal.Time < f.Time })
+		if f.Lifts() && !mayLiftMore {
+			lifts = append(lifts, ownedBy(person, *f))
+		} else if f.Refuses() && f.Kind != tables.Block {
+			refusals = append(refusals, ownedBy(person, *f))
+		}
+	}
+	refusals = slices.DeleteFunc(refusals, func(f tables.Fact) bool { // as in choicesAt
+		return len(rulesOfRow(person, append(slices.Clip(lifts), f)).AgainstAnywhere(person)) > 0
+	})
+	for _, f := range standing {
+		refusals = append(refusals, ownedBy(person, f))
+	}
+	return append(lifts, refusals...)
+}
+
+// rulesOfRow reads a record that has a single row.
+func rulesOfRow(key int64, row tables.Facts) *reach.Rules {
+	return reach.Record(func(other int64) tables.Facts {
+		if other != key {
+			return nil
+		}
+		return row
+	}).On("")
+}
+
+func withoutChannel(f tables.Fact) tables.Fact {
+	f.Channel = ""
+	return f
+}
+
+// ownedBy returns a fact under one of a person's ids as it counts without links and arrivals.
+func ownedBy(person int64, f tables.Fact) tables.Fact {
+	switch {
+	case f.Is(tables.Dropped) && f.Person != person: // the person's own yes is no answer to it
+		f.Other = f.Person
+	case f.Is(tables.Guessed):
+		f.Other = 0
+	}
+	f.Person, f.Traits = person, f.Traits&^(tables.OnlyAddress|tables.Awaited)
+	// Any yes at its address ends a withdrawal that names nobody, so that row needs the person's too.
+	f.Traits |= traitIf(f.Address != 0 && f.Kind != tables.Withdrawal, tables.OnlyPerson)
+	return withoutChannel(f)
+}
+
+// awaiting has the facts of a person wait for a contact at one of their addresses, if any is known.
+func (d *dump) awaiting(person int64, row []tables.Fact) []tables.Fact {
+	addresses := slices.Clone(d.addresses[person])
+	stored, isOnlyAwaited := d.facts.Record(person), d.isOnlyAwaited(person)
+	for _, f := range stored {
+		if f.Address != 0 && (!stored.IsAwaiting() || f.Is(tables.Awaited) == isOnlyAwaited) {
+			addresses = append(addresses, f.Address)
+		}
+	}
+	for _, address := range addresses {
+		if !slices.ContainsFunc(row, func(f tables.Fact) bool { return f.Address == address }) {
+			row = append(row, tables.Fact{Kind: tables.Expectation, Traits: tables.OnlyPerson, Person: person, Address: address})
+		}
+	}
+	for i := range row {
+		row[i].Traits |= traitIf(len(addresses) > 0, tables.Awaited)
+	}
+	return row
 }

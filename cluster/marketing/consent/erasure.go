@@ -103,20 +103,11 @@ func (d *draft) erasePerson(ids []int64) {
 
 // leftAtAddress returns the facts that keep an address as it is, once some ids are gone.
 func (d *draft) leftAtAddress(address int64, ids []int64) (left []tables.Fact) {
-	anonymous := func(f tables.Fact) tables.Fact {
-		f.Person, f.Other, f.Address = 0, 0, address
-		f.Traits &^= tables.OnlyPerson | tables.OnlyAddress | tables.Guessed | tables.OfDeleted | consenting
-		f.Traits |= traitIf(f.Kind == tables.Subscribe, tables.Guessed)
-		if f.Kind == tables.Withdrawal { // a housemate's earlier yes was no answer to it
-			f.Serial, f.FoldedSince = d.Serial, 0
-		}
-		return f
-	}
 	d.nextSerial()
 	for _, f := range d.row(address) {
 		// One that lifts may be taken back on a channel, and its tombstone follows it.
 		if f.Lifts() && slices.Contains(ids, f.Person) && (!f.Is(tables.TakesBack) || f.Channel != "") {
-			left = append(left, anonymous(f))
+			left = append(left, anonymous(f, address))
 		}
 	}
 	return append(left, d.standingOnEach(func(channel string) (standing []tables.Fact) {
@@ -129,12 +120,27 @@ func (d *draft) leftAtAddress(address int64, ids []int64) (left []tables.Fact) {
 			}
 		}
 		for _, f := range d.record().On(channel).Closing(address, holders) {
-			if slices.Contains(ids, f.Person) || f.Address != address && len(holders) > 0 {
-				standing = append(standing, anonymous(f))
+			if !slices.Contains(ids, f.Person) && (f.Address == address || len(holders) == 0) {
+				continue
 			}
+			if f.Kind == tables.Withdrawal { // an earlier yes of another contact at the address was no answer to it
+				f.Serial, f.FoldedSince = d.Serial, 0
+			}
+			standing = append(standing, anonymous(f, address))
 		}
 		return standing
 	})...)
+}
+
+// anonymous returns a fact as one of an address alone.
+func anonymous(f tables.Fact, address int64) tables.Fact {
+	if f.Person == 0 {
+		return f
+	}
+	f.Person, f.Other, f.Address = 0, 0, address
+	f.Traits &^= tables.OnlyPerson | tables.OnlyAddress | tables.Guessed | tables.OfDeleted | tables.Awaited | consenting
+	f.Traits |= traitIf(f.Kind == tables.Subscribe, tables.Guessed)
+	return f
 }
 
 // leftWithKin returns the refusals of some ids that stand against another.
@@ -142,7 +148,7 @@ func (d *draft) leftWithKin(person int64, ids []int64) []tables.Fact {
 	return d.standingOnEach(func(channel string) (standing []tables.Fact) {
 		for _, f := range d.record().On(channel).AgainstAnywhere(person) {
 			if slices.Contains(ids, f.Person) {
-				f.Person, f.Other, f.Address, f.Traits = person, 0, 0, f.Traits|tables.OnlyPerson
+				f.Person, f.Other, f.Address, f.Traits = person, 0, 0, f.Traits&^tables.Awaited|tables.OnlyPerson
 				standing = append(standing, f)
 			}
 		}

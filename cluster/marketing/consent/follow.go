@@ -201,6 +201,7 @@ func (d *draft) followChange(v *view, c consentlog.Change) {
 	if c.Has(consentlog.Created) || d.record().DeletedSince(c.Person) != 0 {
 		d.noteLiving(c.Person)
 	}
+	d.recognize(at)
 	if c.Was.Address == 0 {
 		d.completeAddress(v, at)
 	}

@@ -61,6 +61,19 @@ func (old oldTables) factsOf(key int64) (all []tables.Fact) {
 	return all
 }
 
+// factsOfOldDump reads a row as SHOW DEFINITIONS of data formats 16 to 18 has written it.
+func factsOfOldDump(key int64, encoded string) (_ []tables.Fact, ok bool) {
+	choices, ok := tables.DecodeChoices(encoded)
+	if !ok || slices.ContainsFunc(choices, tables.Choice.Removes) {
+		return nil, false
+	}
+	row := tables.Choices{OfPerson: key < 0}
+	for _, c := range choices {
+		row = row.With(c)
+	}
+	return factsOfChoices(key, row.WithoutMergers(), func(int64) tables.Choices { return tables.Choices{} }), true
+}
+
 // factsOfChoices returns facts without a channel. rowOf reads the other rows of the same table.
 func factsOfChoices(key int64, row tables.Choices, rowOf func(key int64) tables.Choices) (all []tables.Fact) {
 	for _, c := range row.Stored() {

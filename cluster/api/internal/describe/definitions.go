@@ -1,6 +1,7 @@
 package describe
 
 import (
+	"context"
 	"slices"
 	"strings"
 
@@ -8,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/dump"
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
@@ -19,7 +21,7 @@ import (
 const definitionBytesAtOnce = 1 << 20
 
 // showDefinitions runs SHOW DEFINITIONS.
-func (x *Statement) showDefinitions(sch *schema.Schema) error {
+func (x *Statement) showDefinitions(ctx context.Context, sch *schema.Schema) error {
 	definitions, exists := x.Node.Catalog().Definitions(sch.Base)
 	if !exists {
 		return catalog.NoBase(sch.Name, nil)
@@ -29,13 +31,18 @@ func (x *Statement) showDefinitions(sch *schema.Schema) error {
 		return diag.New(diag.Forbidden, diag.Span{}, "the base has PERSONAL attributes, so its definitions need the role personal").
 			WithHint("ask an administrator for the role; SHOW SEGMENTS and SHOW TRIGGERS list what you may see")
 	}
+	choices, err := consent.Of(x.Node, definitions.Schema).Dump(ctx, definitions.Tables)
+	if err != nil {
+		return err
+	}
 	columns := schemaOf(definitionColumns)
 	if err := x.To.Begin(columns); err != nil {
 		return err
 	}
 	var rows [][]any
 	size := 0
-	for statement := range dump.Statements(definitions, dump.Options{TriggerText: TriggerText, ChannelText: ChannelText, Bind: x.Bind, Clock: x.Node.Clock(sch), Warn: x.Warn}) {
+	opt := dump.Options{TriggerText: TriggerText, ChannelText: ChannelText, Choices: choices, Bind: x.Bind, Clock: x.Node.Clock(sch), Warn: x.Warn}
+	for statement := range dump.Statements(definitions, opt) {
 		if size > definitionBytesAtOnce {
 			if err := x.record(columns, rows); err != nil {
 				return err

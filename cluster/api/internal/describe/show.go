@@ -57,7 +57,7 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 	case ast.ShowSources:
 		return x.showSources(ctx, sch)
 	case ast.ShowDefinitions:
-		return x.showDefinitions(sch)
+		return x.showDefinitions(ctx, sch)
 	case ast.ShowLists:
 		return x.showLists(sch)
 	case ast.ShowObjects:

@@ -28,6 +28,7 @@ import (
 type Options struct {
 	TriggerText TriggerText
 	ChannelText ChannelText
+	Choices     iter.Seq2[string, []string]                                       // the texts of the rows of each table of refusals, a part at a time
 	Bind        func(ast.Stmt, *schema.Schema, bind.Options) (*plan.Query, error) // as the caller
 	Clock       int64                                                             // ms; it decides which definitions could not be made again
 	Warn        func(string)                                                      // is told of each of those

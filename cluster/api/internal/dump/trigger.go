@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -40,7 +39,7 @@ func (s *script) channel(definition *schema.Segment) {
 // choices writes the refusals of channels, and what has lifted any.
 func (s *script) choices() {
 	warned := false
-	for table, rows := range consent.Dump(s.Schema, s.Tables) {
+	for table, rows := range s.Choices {
 		if !warned {
 			s.Warn("the script has the base's refusals, as hashes; delete its UNSUBSCRIBE lines if it is a template for another sender")
 			warned = true
