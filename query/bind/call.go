@@ -90,6 +90,10 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 		return b.extreme(x, args)
 	case plan.FnRegexpReplace:
 		return b.regexpReplace(x, args)
+	case plan.FnRound:
+		if RoundedCast(x) != nil && args[0].E.Type().Kind == schema.KindFloat && !b.inMapping() {
+			args[0].E = asNumeric(args[0].E)
+		}
 	}
 	return b.musterCall(x, args)
 }

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -43,6 +44,20 @@ func followCastNumeric(b *binder, e plan.Expr) {
 	if found {
 		b.noteType(e, castNumeric)
 	}
+}
+
+// RoundedCast returns the cast of round(CAST(x AS DECIMAL), n), which is how SQL makes a number with n decimals of a FLOAT. That result
+// is exact, so that arithmetic on it is too. It returns nil for any other expression.
+func RoundedCast(x ast.Expr) *ast.TryCast {
+	call := ast.CallOf(x, "round")
+	if call == nil || len(call.Args) != 2 {
+		return nil
+	}
+	cast, ok := ast.Bare(call.Args[0]).(*ast.TryCast)
+	if !ok || !cast.Strict || cast.Type.Name != "DECIMAL" || len(cast.Type.Args) > 0 {
+		return nil
+	}
+	return cast
 }
 
 // withRoundedDecimals returns round(x::numeric, n) as a DECIMAL with n decimals, and any other value as it is.

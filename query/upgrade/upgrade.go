@@ -6,6 +6,7 @@
 //	IN TOP 1 BY x AMONG a AND b         IN TOP 1 BY x AMONG (a) AND b
 //	CAST(x AS TEXT), concat(x, '!')     TRY_CAST(x AS TEXT), concat(TRY_CAST(x AS TEXT), '!')
 //	CAST(x AS INT)                      CAST(CAST(x AS DECIMAL(0)) AS INT)
+//	round(CAST(x AS DECIMAL), 2)        round(CAST(x AS DECIMAL) * 1, 2)
 //	trim(x)                             regexp_replace(x, bind.OuterWhiteSpace, '', 'g')
 //	substring(x, n, 2)                  substring(x, CASE WHEN -length(x) > n THEN -length(x) ELSE n END, 2)
 //	timezone(z, x) + 1h                 CAST(timezone(z, x) AS TIMESTAMPTZ) + 1h
@@ -49,7 +50,7 @@ func CampaignOption(name string) Form {
 	return Form{"CREATE CAMPAIGN c FOR TRUE WITH (" + name + " = ", "\n)"}
 }
 
-var changedWords = regexp.MustCompile(`\b(least|greatest|regexp_replace|concat|concat_ws|trim|substring|timezone|make_interval)\(| PER | AMONG | AS (INT|INTERVAL|TEXT|VARCHAR)\b`)
+var changedWords = regexp.MustCompile(`\b(least|greatest|regexp_replace|concat|concat_ws|trim|substring|timezone|make_interval)\(| PER | AMONG | AS (INT|INTERVAL|TEXT|VARCHAR)\b| AS DECIMAL\)`)
 
 // MayChange is a cheap test that holds for all texts that Text rewrites, and for its results.
 func MayChange(text string) bool { return changedWords.MatchString(text) }

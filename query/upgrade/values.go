@@ -13,7 +13,7 @@ import (
 // This file keeps the meaning of casts, of trim, of substring and of AT TIME ZONE. A reader of the log has no schema, so each rewrite must be right
 // for an operand of any type. It is left out where the text shows that the operand's type has not been affected.
 
-// conversion notes the edits of a node that makes a text or a whole number. It returns false if there are some.
+// conversion notes the edits of a node that makes a text or an exact number. It returns false if there are some.
 func (e *editor) conversion(x ast.Expr) bool {
 	before := len(e.insertions)
 	if cast, ok := x.(*ast.TryCast); ok && cast.Strict && !hasUnchangedType(cast.X) {
@@ -33,6 +33,9 @@ func (e *editor) conversion(x ast.Expr) bool {
 				e.wrap(arg, "TRY_CAST(", " AS TEXT)")
 			}
 		}
+	}
+	if cast := bind.RoundedCast(x); cast != nil && !hasUnchangedType(cast.X) {
+		e.insert(cast.At.End, " * 1")
 	}
 	if call := ast.CallOf(x, "trim"); call != nil && len(call.Args) == 1 {
 		e.insertions = append(e.insertions, insertion{at: call.At.Start, text: "regexp_replace", replaces: len("trim")})
