@@ -39,10 +39,11 @@ func loadedPeers(t *testing.T, address, zone string, seed uint64) peers {
 
 // The outcomes of asking the peers and Muster.
 const (
-	agreed      = "agreed"
-	weRefuse    = "refused"
-	peersDiffer = "peers differ"
-	aPeerFails  = "a peer fails"
+	agreed         = "agreed"
+	agreedByFloats = "agreed by floats"
+	weRefuse       = "refused"
+	peersDiffer    = "peers differ"
+	aPeerFails     = "a peer fails"
 )
 
 // ask returns the answer of the peers, and agreed if they have one.
@@ -84,7 +85,7 @@ func TestMusterAgreesWithDuckDBAndPostgreSQL(t *testing.T) {
 				}
 			}
 			if verdict == agreed {
-				verdict = c.compareWithPeers(zone, ours, kind, text, want)
+				verdict = c.compareWithPeers(zone, ours, theirs, kind, text, want)
 			}
 			verdicts[verdict]++
 		}
@@ -94,9 +95,12 @@ func TestMusterAgreesWithDuckDBAndPostgreSQL(t *testing.T) {
 	if verdicts[agreed] < *statementCount/3 {
 		t.Error("less than a third of the answers were compared")
 	}
+	if verdicts[agreedByFloats] > 3+verdicts[agreed]/1000 {
+		t.Error("too many differences were excused")
+	}
 }
 
-func (c *comparison) compareWithPeers(zone string, ours *pgx.Conn, kind, text, want string) (verdict string) {
+func (c *comparison) compareWithPeers(zone string, ours *pgx.Conn, theirs peers, kind, text, want string) (verdict string) {
 	c.valid[kind]++
 	got, err := valuesOf(ours, text)
 	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && refusal.Code != "XX000" {
@@ -104,10 +108,62 @@ func (c *comparison) compareWithPeers(zone string, ours *pgx.Conn, kind, text, w
 		return weRefuse
 	}
 	c.ran[kind]++
-	if !sameValues(got, want, asMusterShows) {
-		c.Errorf("in %s: %s\n Muster: %s %v\n  peers: %s", zone, text, got, err, want)
+	if sameValues(got, want, asMusterShows) {
+		return agreed
 	}
+	if theirs.agreeByFloats(ours, text, want) {
+		c.Logf("the peers agree only because each divides floats: %s", text)
+		return agreedByFloats
+	}
+	c.Errorf("in %s: %s\n Muster: %s %v\n  peers: %s", zone, text, got, err, want)
 	return agreed
+}
+
+// floatsOfIntegers matches the functions that PostgreSQL lacks for integers, which it therefore converts to floats.
+var floatsOfIntegers = regexp.MustCompile(`\b(round|ceil|ceiling|floor|trunc|sign)\(`)
+
+// agreeByFloats reports whether the peers have their answer, want, from two unrelated accidents. In ceil(age) / 4, DuckDB has a float
+// because all its quotients are floats, and PostgreSQL because its ceil takes no integer. Muster's quotient is exact. Both must hold:
+//   - If Muster divides floats, it has the peers' answer.
+//   - If those functions of PostgreSQL keep an integer exact, it has another answer.
+func (p peers) agreeByFloats(ours *pgx.Conn, text, want string) bool {
+	inFloats, err := valuesOf(ours, strings.ReplaceAll(text, " / ", " * 1e0 / "))
+	if err != nil || !sameValues(inFloats, want, asMusterShows) {
+		return false
+	}
+	exact, err := valuesOf(p.postgres, floatsOfIntegers.ReplaceAllString(text, "${1}(0::numeric + "))
+	return err == nil && !sameValues(exact, want, exactly)
+}
+
+func TestOnlyAccidentsExcuseADifferenceFromDuckDBAndPostgreSQL(t *testing.T) {
+	theirs := loadedPeers(t, startPostgres(t), recordedZone, recordedSeed)
+	ours := inMustersDialect(t, recordedZone, recordedSeed)
+	for text, isExcused := range map[string]bool{
+		"SELECT (ceil(10) / 4)::int":     true,
+		"SELECT (round(10) / 4)::text":   true,
+		"SELECT (10::float8 / 4)::int":   false,
+		"SELECT (ceil(10) / 4)::int * 0": false,
+	} {
+		want, verdict := theirs.ask(text)
+		if verdict != agreed || theirs.agreeByFloats(ours, text, want) != isExcused {
+			t.Errorf("%s: %s on %s, and excused should be %t", text, verdict, want, isExcused)
+		}
+	}
+}
+
+func TestRoundedNumericOfAFloatIsExact(t *testing.T) {
+	ours := inMustersDialect(t, recordedZone, recordedSeed)
+	execAll(t, ours, "INSERT INTO contacts (id, score) VALUES ('x', 10.6)")
+	for value, want := range map[string]string{
+		"trunc(round(score::numeric, 1) % 3 * 10)": "~16",
+		"round(score::numeric, 1) * 3 = 31.8":      "t",
+		"round(score::numeric, 2)":                 "~10.60",
+		"round(score::numeric * 1, 1) * 3":         "~31.799999999999997", // a definition of data format 18
+	} {
+		if got, err := valuesOf(ours, "SELECT "+value+" FROM contacts WHERE id = 'x'"); got != rowsMark+" | "+want {
+			t.Errorf("%s: got %s %v, want %s", value, got, err, want)
+		}
+	}
 }
 
 func TestRecordedAnswersOfDuckDBAndPostgreSQL(t *testing.T) {
