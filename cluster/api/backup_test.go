@@ -177,3 +177,38 @@ func TestErasuresReachTheFolderOfABackup(t *testing.T) {
 	restored.restart()
 	restored.want("a", "COUNT n = 4", "1")
 }
+
+func TestErasuresReachAMovedOrCopiedBackup(t *testing.T) {
+	p := newPlatform(t)
+	root := t.TempDir()
+	written, moved, copied := filepath.Join(root, "written"), filepath.Join(root, "moved"), filepath.Join(root, "copied")
+	p.check(p.session.Backup(t.Context(), written))
+	p.run("a", "DELETE CONTACT 'a-id-01' NOW")
+	p.check(os.CopyFS(copied, os.DirFS(written)))
+	p.check(os.Rename(written, moved))
+	p.run("a", "DELETE CONTACT 'a-id-02' NOW")
+	p.restart()
+	p.run("a", "DELETE CONTACT 'a-id-03' NOW")
+	for _, dir := range []string{moved, copied} {
+		restored := openPlatform(t, dir)
+		restored.want("a", "SELECT min(n), count(*) FROM contacts WHERE n BETWEEN 1 AND 5", "4 | 2")
+		restored.wantOnDisk(false, "a-id-01", "a-id-02", "a-id-03")
+	}
+}
+
+func TestMovedBackupStartsWithoutItsServer(t *testing.T) {
+	p := newPlatform(t)
+	root := t.TempDir()
+	written, alone, helped := filepath.Join(root, "written"), filepath.Join(root, "alone"), filepath.Join(root, "helped")
+	p.check(p.session.Backup(t.Context(), written))
+	p.check(os.CopyFS(alone, os.DirFS(written)))
+	p.check(os.Rename(written, helped))
+	p.run("a", "DELETE CONTACT 'a-id-01' NOW")
+	ledgers, err := filepath.Glob(filepath.Join(p.cfg.Dir, "backup-erasures-*"))
+	if err != nil || len(ledgers) != 1 {
+		t.Fatal(ledgers, err)
+	}
+	p.check(os.Rename(ledgers[0], filepath.Join(helped, filepath.Base(ledgers[0]))))
+	openPlatform(t, alone).want("a", "COUNT n = 1", "1")
+	openPlatform(t, helped).want("a", "COUNT n = 1", "0")
+}

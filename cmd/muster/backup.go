@@ -31,7 +31,7 @@ func (c *backupCmd) Run(ctx context.Context, io streams) error {
 	if err := server.Backup(ctx, dir); err != nil {
 		return err
 	}
-	fmt.Fprintln(io.err, "later erasures reach this folder, but no copy of it, and not after you move it")
+	fmt.Fprintln(io.err, "later erasures reach this folder; if you move or copy it, its first start needs this server's data folder to find them")
 	_, err = fmt.Fprintf(io.out, "all bases are in %s\n", c.To)
 	return err
 }

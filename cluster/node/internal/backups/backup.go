@@ -77,6 +77,9 @@ func (k *Keeper) Backup(ctx context.Context, dir string) (err error) {
 	}
 	at, format, err := k.copyPoint(ctx, "", folder.add)
 	if err == nil {
+		err = k.writeOrigin(dir, at)
+	}
+	if err == nil {
 		// The marker comes last, so that no node starts on a backup that was cut short.
 		err = folder.finish(format)
 	}

@@ -19,7 +19,7 @@ import (
 
 // A folder that Backup has written gets the erasures that come later, in the file that a restore from a store leaves (ledgerName). Its
 // first start repeats them. People move and delete such folders without telling the server, so one that is gone is no alarm, and they
-// are not among the catalog's stores. Only the node that wrote them knows them.
+// are not among the catalog's stores. Only the node that wrote them knows them. A moved one fetches its erasures (folders_moved.go).
 
 const (
 	updateFoldersCall rpc.NodeCall[none, none] = "update-backup-folders"
@@ -70,7 +70,7 @@ func (k *Keeper) updateFolders(added ...writtenFolder) error {
 		added[i].Writer = own
 	}
 	var kept []writtenFolder
-	var failure error
+	failure := k.updateLedgerCopy(len(added) > 0)
 	for _, folder := range slices.Concat(f.all, added) {
 		if folder.Writer != own {
 			continue
@@ -80,7 +80,7 @@ func (k *Keeper) updateFolders(added ...writtenFolder) error {
 		if stays {
 			kept = append(kept, folder)
 		} else {
-			k.cfg.Logger.Info("the folder of a backup is gone or in use, and gets no more erasures", "folder", folder.Path)
+			k.cfg.Logger.Info("the folder of a backup is gone or in use, so no more erasures are written into it", "folder", folder.Path)
 		}
 	}
 	if slices.Equal(kept, f.all) {

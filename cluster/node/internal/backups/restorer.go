@@ -246,11 +246,16 @@ type storedLedger struct {
 	History     branch.History
 }
 
-// readLedger returns nothing of a folder that `muster backup` wrote and that no erasure has reached.
+// readLedger returns what came after the backup. A folder that `muster backup` wrote has a ledger only once an erasure has reached it.
 func (rs *Restorer) readLedger() (stored storedLedger, _ error) {
 	entries, err := os.ReadFile(rs.path(ledgerName))
 	if errors.Is(err, fs.ErrNotExist) && !rs.marker.InCluster() {
-		return stored, nil
+		err = nil
+	}
+	if err == nil {
+		var fetched backup.Ledger
+		fetched, err = rs.erasuresAtOrigin()
+		entries = append(entries, fetched...)
 	}
 	var salt []byte
 	if err == nil && rs.has(ledgerSaltName) {
@@ -273,7 +278,7 @@ func (rs *Restorer) readLedger() (stored storedLedger, _ error) {
 
 // removeFiles ends the restore of this folder. The ledger goes first: it must never be there without its salt.
 func (rs *Restorer) removeFiles() error {
-	for _, name := range []string{ledgerName, ledgerSaltName, protectionsName, historyName, restoredName} {
+	for _, name := range []string{ledgerName, ledgerSaltName, protectionsName, historyName, originName, restoredName} {
 		if err := errors.Join(os.RemoveAll(rs.path(name)), durable.Sync(rs.cfg.Dir)); err != nil {
 			return err
 		}
