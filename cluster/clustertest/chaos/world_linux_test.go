@@ -25,12 +25,13 @@ func (r *realServers) Open(provider http.HandlerFunc) string {
 	return receiver.URL
 }
 
-func (r *realServers) Nodes() int                { return r.nodes }
-func (r *realServers) URL(i int) string          { return r.c.nodes[i].url() }
-func (*realServers) Client() *http.Client        { return httpClient }
-func (*realServers) Transit() time.Duration      { return slack(300 * time.Millisecond) }
-func (*realServers) CacheFaults(string) []string { return nil }
-func (*realServers) FillDisks() func()           { return nil }
+func (r *realServers) Nodes() int           { return r.nodes }
+func (r *realServers) URL(i int) string     { return r.c.nodes[i].url() }
+func (*realServers) Client() *http.Client   { return httpClient }
+func (*realServers) Transit() time.Duration { return slack(300 * time.Millisecond) }
+func (*realServers) FillDisks() func()      { return nil }
+
+func (*realServers) CacheFaults(int, string) ([]string, error) { return nil, nil }
 
 func (r *realServers) Copy(_ context.Context, i int, base, statement string) error {
 	_, err := r.c.nodes[i].run("query", "--base", base, "-c", statement)

@@ -28,27 +28,30 @@ func (w *world) mayReadAt(p *person, address string, from, to time.Time) bool {
 	return p.wasGuestAt(address) || !w.hasLeft(p, address, from, to)
 }
 
-func (w *world) refusalsBy(p *person, by time.Time) []*choice {
-	return where(w.choices, func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && r.person == p })
+func (ch *channel) refusalsBy(p *person, by time.Time) []*choice {
+	return where(ch.ownChoices(), func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && r.person == p })
 }
 
-func (w *world) refusalsOfOthers(p *person, by time.Time) []*choice {
-	return where(w.choices, func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && r.person != p && !w.isOfAccountAlone(r) })
+func (ch *channel) refusalsOfOthers(p *person, by time.Time) []*choice {
+	return where(ch.ownChoices(), func(r *choice) bool { return r.isRefusal() && r.sentBy(by) && r.person != p && !ch.isOfAccountAlone(r) })
 }
 
 // isOfAccountAlone says whether the sender has declared that a no concerns no other account.
-func (w *world) isOfAccountAlone(r *choice) bool { return w.has(contactScope) && r.way == asAttribute }
+func (ch *channel) isOfAccountAlone(r *choice) bool {
+	return ch.hasContactScope && (r.way == asAttribute || r.wish == answerNo)
+}
 
 // sharesRefusedAddress says whether, within some time, a person may have had an address that is refused because of somebody else.
-func (w *world) sharesRefusedAddress(p *person, from, to time.Time) bool {
-	present := where(p.addresses, func(address string) bool { return !w.hasLeft(p, address, from, to) })
+func (ch *channel) sharesRefusedAddress(p *person, from, to time.Time) bool {
+	present := where(p.addresses, func(address string) bool { return !ch.hasLeft(p, address, from, to) })
+	refusals := ch.refusalsOfOthers(p, to)
 	for _, address := range present {
-		housemates := where(w.people, func(other *person) bool { return other != p && w.mayReadAt(other, address, from, to) })
-		for _, r := range w.refusalsOfOthers(p, to) {
+		housemates := where(ch.people, func(other *person) bool { return other != p && ch.mayReadAt(other, address, from, to) })
+		for _, r := range refusals {
 			bringsIt := func(other *person) bool {
-				return other == r.person && r.wish != bounce || w.mayBeOwn(other, r, to) || w.mayInherit(other, r)
+				return other == r.person && r.wish != bounce || ch.mayBeOwn(other, r, to) || ch.mayInherit(other, r)
 			}
-			if w.wasMadeAt(r, address) || slices.ContainsFunc(housemates, bringsIt) {
+			if ch.wasMadeAt(r, address) || slices.ContainsFunc(housemates, bringsIt) {
 				return true
 			}
 		}
@@ -65,8 +68,8 @@ func (w *world) wasMadeAt(r *choice, address string) bool {
 func (w *world) hadOnArrival(p *person, address string, r *choice) bool {
 	return slices.ContainsFunc(r.deliveries, func(d *period) bool {
 		end := cmp.Or(d.ended, time.Now())
-		if !w.channel.acknowledgedBy(end) {
-			end = cmp.Or(w.channel.deliveries[0].ended, time.Now())
+		if !w.declared.acknowledgedBy(end) {
+			end = cmp.Or(w.declared.deliveries[0].ended, time.Now())
 		}
 		return w.mayReadAt(p, address, d.began, end)
 	})
@@ -81,8 +84,8 @@ func (w *world) mayBeOwn(p *person, r *choice, by time.Time) bool {
 
 // mayInherit proves the cause of inheritedRefusal: the person had the address when the shop reported another customer's opt-out there,
 // and the channel was not declared yet.
-func (w *world) mayInherit(p *person, r *choice) bool {
-	return r.way == byShop && w.cameBeforeChannel(r) && w.hadWhenRefused(p, r)
+func (ch *channel) mayInherit(p *person, r *choice) bool {
+	return !ch.readsAnswers && r.way == byShop && ch.cameBeforeChannel(r) && ch.hadWhenRefused(p, r)
 }
 
 func (w *world) hadWhenRefused(p *person, r *choice) bool {

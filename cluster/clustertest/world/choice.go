@@ -13,10 +13,13 @@ type wish string
 const (
 	unsubscribe wish = "unsubscribe"
 	complaint   wish = "complaint"
-	bounce      wish = "bounce"    // is about the address alone
-	optIn       wish = "opt-in"    // takes an unsubscribe back
-	subscribe   wish = "subscribe" // the person has asked the support, which takes every refusal back
-	unblock     wish = "unblock"   // by the staff of a provider that has reported no bounce
+	bounce      wish = "bounce"     // is about the address alone
+	optIn       wish = "opt-in"     // takes an unsubscribe back
+	subscribe   wish = "subscribe"  // the person has asked the support, which takes every refusal back
+	unblock     wish = "unblock"    // by the staff of a provider that has reported no bounce
+	rejoin      wish = "rejoin"     // takes back an unsubscribe from its topic, and no other
+	answerYes   wish = "answer-yes" // see answer.go
+	answerNo    wish = "answer-no"
 )
 
 // The ways by which a choice reaches Muster.
@@ -39,15 +42,27 @@ type choice struct {
 	address string
 	// about is the mailing to whose mail a report of the provider reacts, or nil.
 	about *mailing
+	// channel is the only one that the choice is for, or nil. topic is the provider's group, or empty.
+	channel *channel
+	topic   string
 }
 
 func (c *choice) isRefusal() bool {
-	return c.wish == unsubscribe || c.wish == complaint || c.wish == bounce
+	return c.wish == unsubscribe || c.wish == complaint || c.wish == bounce || c.wish == answerNo
 }
 
 // takesBack says whether this choice can undo a refusal, if it comes later and is about the same person or address.
 func (c *choice) takesBack(refusal *choice) bool {
-	return c.wish == subscribe || c.wish == optIn && refusal.wish == unsubscribe
+	switch c.wish {
+	case optIn:
+		return refusal.wish == unsubscribe || refusal.wish == answerNo
+	case rejoin:
+		return refusal.topic == c.topic
+	case answerYes:
+		return refusal.wish == answerNo
+	default:
+		return c.wish == subscribe
+	}
 }
 
 // noteChoice notes a choice that the turn's person makes now.
@@ -82,12 +97,15 @@ func (w *world) factsOfRecord(a *account, way string, undated bool) []*fact {
 }
 
 func (t turn) refuseAtSupport() bool {
-	if !t.channel.acknowledgedBy(time.Now()) {
+	if !t.declared.acknowledgedBy(time.Now()) {
 		return false
 	}
 	c := t.noteChoice(choice{wish: unsubscribe, way: byStatement})
-	// The shop has one channel, so both forms mean the same. A draw would change the saved histories.
-	from := []string{" FROM mail", ""}[len(t.choices)%2]
+	from := ""
+	if len(t.choices)%2 == 0 { // a random number would change the saved histories
+		c.channel = t.anyChannel()
+		from = " FROM " + c.channel.name
+	}
 	if t.oneIn(2) {
 		c.address = t.person.address()
 		t.run(fmt.Sprintf("UNSUBSCRIBE ADDRESS '%s'%s AT '%s'", c.address, from, iso(c.at)), &c.fact)
@@ -112,7 +130,39 @@ func (t turn) refuseAtProvider() bool {
 	about := cmp.Or(pick(t.random, t.mailsTo(t.person)), &mail{address: t.person.address()})
 	wish := pick(t.random, []wish{unsubscribe, unsubscribe, complaint, bounce})
 	c := t.noteChoice(choice{wish: wish, way: byProvider, account: about.account, address: about.address, about: about.mailing})
-	t.report(t.fromSendGrid(events[wish], about, &c.fact))
+	t.report(t.fromSendGrid(events[wish], "", about, &c.fact))
+	return true
+}
+
+// topics are the provider's groups. Each channel sends mails of both.
+var topics = []string{"11", "12"}
+
+// leaveTopic follows the link in a mail. Only the mail of a campaign names its channel.
+func (t turn) leaveTopic() bool {
+	about := pick(t.random, t.mailsTo(t.person))
+	if about == nil {
+		return false
+	}
+	c := t.noteChoice(choice{wish: unsubscribe, way: byProvider, account: about.account, address: about.address, about: about.mailing, topic: pick(t.random, topics)})
+	if about.mailing.isCampaign() {
+		c.channel = about.mailing.channel
+	}
+	t.report(t.fromSendGrid("group_unsubscribe", c.topic, about, &c.fact))
+	return true
+}
+
+// rejoinTopic prefers a person who has left a topic, but may join the other one.
+func (t turn) rejoinTopic() bool {
+	left := pick(t.random, where(t.choices, func(c *choice) bool { return c.isRefusal() && c.topic != "" && !c.person.isErased() }))
+	if left != nil {
+		t.person = left.person
+	}
+	about := pick(t.random, t.mailsTo(t.person))
+	if about == nil {
+		return false
+	}
+	c := t.noteChoice(choice{wish: rejoin, way: byProvider, account: about.account, address: about.address, about: about.mailing, topic: pick(t.random, topics)})
+	t.report(t.fromSendGrid("group_resubscribe", c.topic, about, &c.fact))
 	return true
 }
 
@@ -140,7 +190,12 @@ func (t turn) refuseAtShop() bool {
 
 func (t turn) refuseByEvent() bool {
 	c := t.noteChoice(choice{wish: unsubscribe, way: asEvent, account: t.person.browsesAs()})
-	t.report(t.fromBrowser(t.person, `"type":"track","event":"Goodbye"`, &c.fact))
+	members := `"type":"track","event":"Goodbye"`
+	if len(t.channels) > 1 && t.declared.acknowledgedBy(c.at) && t.oneIn(2) {
+		c.channel = t.anyChannel()
+		members += fmt.Sprintf(`,"properties":{"channel":%q}`, c.channel.name)
+	}
+	t.report(t.fromBrowser(t.person, members, &c.fact))
 	return true
 }
 
@@ -165,9 +220,9 @@ func (t turn) comeBack() bool {
 	}
 	p.main.record.choose(true)
 	t.report(t.customerMessage("customers/update", p))
-	if t.oneIn(2) && t.channel.acknowledgedBy(time.Now()) {
-		c := t.noteChoice(choice{wish: subscribe, way: byStatement, address: p.address()})
-		t.run(fmt.Sprintf("SUBSCRIBE ADDRESS '%s' TO mail AT '%s'", c.address, iso(c.at)), &c.fact)
+	if t.oneIn(2) && t.declared.acknowledgedBy(time.Now()) {
+		c := t.noteChoice(choice{wish: subscribe, way: byStatement, address: p.address(), channel: t.anyChannel()})
+		t.run(fmt.Sprintf("SUBSCRIBE ADDRESS '%s' TO %s AT '%s'", c.address, c.channel.name, iso(c.at)), &c.fact)
 	}
 	return true
 }

@@ -25,8 +25,8 @@ type Deployment interface {
 	Isolate(node int) (heal func())
 	// FillDisks leaves all nodes short of space. It returns nil if the deployment cannot do that.
 	FillDisks() (free func())
-	// CacheFaults compares the caches of a base's channels with the rules. It finds none if the deployment cannot look.
-	CacheFaults(base string) []string
+	// CacheFaults compares the caches of a base's channels with the rules, on one node. It finds none if the deployment cannot look.
+	CacheFaults(node int, base string) ([]string, error)
 	// Restore replaces all nodes by the newest backup of a store, and starts them with their triggers paused.
 	Restore(store string)
 }

@@ -21,6 +21,7 @@ type Explorer struct {
 	Folder string
 
 	histories, failures int
+	auditedCrashes      int
 	judged              [laws + 1]int
 	tolerated           map[string]int // histories by symptom
 	met                 map[[2]string]bool
@@ -83,6 +84,7 @@ func (e *Explorer) count(outcome Outcome) {
 		e.met = map[[2]string]bool{}
 	}
 	e.histories++
+	e.auditedCrashes += outcome.AuditedCrashes
 	if len(outcome.Violations) > 0 {
 		e.failures++
 	}
@@ -119,6 +121,7 @@ func (e *Explorer) Summary() string {
 		fmt.Sprintf("%d of %d histories failed: %.1f failures per thousand", e.failures, e.histories, rate),
 		fmt.Sprintf("histories with a tolerated open fault: %v", e.tolerated),
 		fmt.Sprintf("the cases of laws 1 to %d: %v", laws, e.judged[1:]),
+		fmt.Sprintf("kills after which the caches were compared with the rules: %d", e.auditedCrashes),
 		e.unmetPairs(),
 	}, "\n")
 }

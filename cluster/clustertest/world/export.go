@@ -26,10 +26,8 @@ func (w *world) takeExport() *export {
 	e := new(export)
 	e.customers.add("id,email," + w.consentColumn())
 	for _, p := range w.people {
-		for _, a := range p.accounts() {
-			if a.record != nil {
-				e.customers.add(a.id+","+a.record.address+","+a.record.consent(), w.factsOfRecord(a, asAttribute, true)...)
-			}
+		for _, a := range p.accountsAtShop() {
+			e.customers.add(a.id+","+a.record.address+","+a.record.consent(), w.factsOfRecord(a, asAttribute, true)...)
 		}
 	}
 	e.invoices.add("contact,time,order_id,total")

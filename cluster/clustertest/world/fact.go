@@ -29,6 +29,12 @@ func (f *fact) wasSent() bool { return len(f.deliveries) > 0 }
 // firstSent is only for a fact that was sent.
 func (f *fact) firstSent() time.Time { return f.deliveries[0].began }
 
+// firstAcknowledged is only for a fact that was acknowledged.
+func (f *fact) firstAcknowledged() time.Time {
+	ended := where(f.deliveries, func(d *period) bool { return !d.ended.IsZero() })
+	return slices.MinFunc(ended, func(a, b *period) int { return a.ended.Compare(b.ended) }).ended
+}
+
 // sentBy says whether Muster may have known the fact at some time.
 func (f *fact) sentBy(t time.Time) bool { return f.wasSent() && !f.firstSent().After(t) }
 

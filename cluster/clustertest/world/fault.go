@@ -27,7 +27,7 @@ func (t turn) last(list *[]*period) {
 }
 
 func (t turn) kill() bool {
-	defer t.interrupt()()
+	endInterruption := t.interrupt()
 	victims := t.random.Perm(t.deployment.Nodes())
 	if !t.oneIn(4) {
 		victims = victims[:1]
@@ -38,6 +38,8 @@ func (t turn) kill() bool {
 	t.last(&t.interruptions)
 	t.outside(restart)
 	amend("started at %s", t.clock(time.Now()))
+	endInterruption()
+	t.auditCaches(victims[0])
 	return true
 }
 

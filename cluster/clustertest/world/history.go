@@ -23,9 +23,16 @@ const (
 	slowProvider   = "slow-provider"    // the mail provider takes seconds to answer
 	flakyProvider  = "flaky-provider"   // the mail provider fails, also after it has taken a mail
 	invoicesWithID = "invoices-with-id" // the event type declares the invoices' key, and not each COPY
+
+	secondChannel      = "second-channel"       // campaigns also go out on the channel offers
+	consentInEvents    = "consent-in-events"    // there is that second channel, and its consent is computed from events
+	secondContactScope = "second-contact-scope" // contactScope for the second channel
 )
 
-var settings = []string{wideSpread, lateChannel, oldGuests, ownConsent, lateMessages, slowProvider, flakyProvider, invoicesWithID, contactScope}
+var settings = []string{
+	wideSpread, lateChannel, oldGuests, ownConsent, lateMessages, slowProvider, flakyProvider, invoicesWithID, contactScope,
+	secondChannel, consentInEvents, secondContactScope,
+}
 
 // hastyResume is a setting that only saved histories have: after a restore, the operator does not wait until all nodes are ready.
 const hastyResume = "hasty-resume"
@@ -68,6 +75,9 @@ var actions = []action{
 	{"refuse-at-provider", customer, 2, turn.refuseAtProvider},
 	{"refuse-at-shop", customer, 2, turn.refuseAtShop},
 	{"refuse-by-event", customer, 1, turn.refuseByEvent},
+	{"leave-topic", customer, 3, turn.leaveTopic},
+	{"rejoin-topic", customer, 2, turn.rejoinTopic},
+	{"answer", customer, 8, turn.answer},
 	{"unblock", customer, 2, turn.unblock},
 	{"come-back", customer, 3, turn.comeBack},
 	{"merge", customer, 4, turn.merge},
@@ -134,7 +144,7 @@ type step struct {
 func Draw(seed uint64, nodes int) History {
 	random := rand.New(rand.NewPCG(seed, 0))
 	h := History{Nodes: nodes, Seed: seed, settings: drawSettings(random)}
-	urn := drawActions(random)
+	urn := drawActions(random, h.has(consentInEvents))
 	var s step
 	burst := 0
 	for range stepsInHistory {
@@ -170,12 +180,18 @@ func drawSettings(random *rand.Rand) (drawn []string) {
 }
 
 // drawActions returns a history's actions, each as often as its weight says.
-func drawActions(random *rand.Rand) (urn []*action) {
+func drawActions(random *rand.Rand, hasAnswers bool) (urn []*action) {
 	share := 0.2 + 0.5*random.Float64()
 	for i := range actions {
 		a := &actions[i]
-		// Most laws are about mail, so every history sends.
-		if random.Float64() < share || a.name == "send" {
+		isDrawn := random.Float64() < share
+		switch a.name {
+		case "send": // most laws are about mail
+			isDrawn = true
+		case "answer":
+			isDrawn = hasAnswers
+		}
+		if isDrawn {
 			urn = append(urn, slices.Repeat([]*action{a}, a.weight)...)
 		}
 	}

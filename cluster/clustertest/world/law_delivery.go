@@ -12,7 +12,10 @@ import (
 func (w *world) judgeCause(m *mail) {
 	p := m.account.owner
 	isOwnOrder := func(o *order) bool { return o.id == m.subject && o.account.owner == p }
+	isYes := func(c *choice) bool { return c.wish == answerYes && c.person == p && c.sentBy(m.began) }
 	switch {
+	case m.mailing.channel.readsAnswers && !slices.ContainsFunc(w.choices, isYes):
+		w.violate(strangeMail, nil, "%s, without a yes", m)
 	case m.mailing == w.welcome && (p.signUp == nil || !p.signUp.sentBy(m.began)):
 		w.violate(strangeMail, nil, "%s, without a sign-up", m)
 	case m.mailing == w.receipt && !slices.ContainsFunc(w.orders, isOwnOrder):
@@ -106,14 +109,16 @@ func (d due) isMissing() bool { return !d.arrived && !d.mayHaveInherited }
 
 // dues returns the mails of those who were reachable for all of the time in which the mail may have been sent.
 func (w *world) dues() []due {
-	all := where(slices.Concat(w.campaignDues(), w.receiptDues()), w.isReachable)
+	all := where(slices.Concat(w.campaignDues(), w.receiptDues()), func(d due) bool { return d.mailing.channel.isReachable(d) })
 	all = append(all, w.welcomeDues()...)
 	all = slices.DeleteFunc(all, func(d due) bool {
-		return w.meetsWrongFile(d) || w.mayBeUnmergedRecipient(d) || slices.ContainsFunc(w.refusalsOfOthers(d.person, d.to), func(r *choice) bool { return w.mayBeOwn(d.person, r, d.to) })
+		mayBeOwn := func(r *choice) bool { return w.mayBeOwn(d.person, r, d.to) }
+		return w.meetsWrongFile(d) || w.mayBeUnmergedRecipient(d) || slices.ContainsFunc(d.mailing.channel.refusalsOfOthers(d.person, d.to), mayBeOwn)
 	})
 	mails := w.shopMails()
 	for i, d := range all {
-		all[i].mayHaveInherited = slices.ContainsFunc(w.refusalsOfOthers(d.person, d.to), func(r *choice) bool { return w.mayInherit(d.person, r) })
+		ch := d.mailing.channel
+		all[i].mayHaveInherited = slices.ContainsFunc(ch.refusalsOfOthers(d.person, d.to), func(r *choice) bool { return ch.mayInherit(d.person, r) })
 		all[i].arrived = slices.ContainsFunc(mails, func(m *mail) bool {
 			reaches := m.account.owner == d.person || d.mailing.isCampaign() && w.mayReadAt(d.person, m.address, d.from, d.to)
 			return reaches && m.isTaken && m.mailing.letter() == d.mailing.letter() && m.subject == d.subject
@@ -162,7 +167,7 @@ func (w *world) welcomeDues() (all []due) {
 		if p.signUp == nil || p.isErased() || !w.knows(&p.signUp.fact, now, now) || !w.welcome.started.acknowledgedBy(p.signUp.at) {
 			continue
 		}
-		if len(w.refusalsBy(p, now)) > 0 || w.sharesRefusedAddress(p, p.signUp.at, now) {
+		if len(w.welcome.channel.refusalsBy(p, now)) > 0 || w.welcome.channel.sharesRefusedAddress(p, p.signUp.at, now) {
 			continue
 		}
 		for step := range welcomeSteps {
@@ -173,27 +178,30 @@ func (w *world) welcomeDues() (all []due) {
 }
 
 // isReachable says whether the choices leave no doubt that a person wanted a mail, and Muster knew it.
-func (w *world) isReachable(d due) bool {
+func (ch *channel) isReachable(d due) bool {
 	p := d.person
-	known := where(w.choices, func(c *choice) bool { return c.person == p && w.knows(&c.fact, d.from, d.to) })
-	hasAgreed := slices.ContainsFunc(known, func(c *choice) bool { return c.wish == optIn && c.account == p.main })
-	if !hasAgreed || p.main.erased.sentBy(d.to) || w.sharesRefusedAddress(p, d.from, d.to) {
+	known := where(ch.ownChoices(), func(c *choice) bool { return c.person == p && ch.knows(&c.fact, d.from, d.to) })
+	hasAgreed := slices.ContainsFunc(known, func(c *choice) bool { return ch.isConsent(c) && c.account == p.main })
+	if !hasAgreed || p.main.erased.sentBy(d.to) || ch.sharesRefusedAddress(p, d.from, d.to) {
 		return false
 	}
-	for _, r := range w.refusalsBy(p, d.to) {
-		if w.isOfAccountAlone(r) && r.account == p.guest && !p.guest.merged.sentBy(d.to) {
+	for _, r := range ch.refusalsBy(p, d.to) {
+		if ch.isOfAccountAlone(r) && r.account == p.guest && !p.guest.merged.sentBy(d.to) {
 			continue
 		}
-		// A consent that is a value is taken back where it was given: at the shop.
+		// A consent that is a value is taken back where it was given: at the shop, or by another answer.
 		isTakenBack := slices.ContainsFunc(known, func(c *choice) bool {
-			isDated := c.way == byShop || c.wish == subscribe && (r.way == byStatement || r.way == byProvider)
+			isDated := c.way == byShop || c.wish == subscribe && (r.way == byStatement || r.way == byProvider) || c.wish == rejoin && c.account == p.main
+			if r.wish == answerNo {
+				isDated = c.wish == answerYes && c.account == p.main
+			}
 			// Joining a shop and a channel only fills the consent. It cannot tell whether a no there is older than the shop's yes.
-			isApart := c.way == byShop && w.has(ownConsent) && !w.welcome.started.acknowledgedBy(c.at)
+			isApart := c.way == byShop && !ch.readsAnswers && ch.has(ownConsent) && !ch.welcome.started.acknowledgedBy(c.at)
 			return isDated && !isApart && c.takesBack(r) && !r.mayFollow(c.at)
 		})
-		isKnownAsOwn := r.account == nil || r.account != p.guest && w.knowsAsOne(r.account, p.main, d.from) && w.knowsAsOne(r.account, p.main, d.to)
+		isKnownAsOwn := r.account == nil || r.account != p.guest && ch.knowsAsOne(r.account, p.main, d.from) && ch.knowsAsOne(r.account, p.main, d.to)
 		isOwn := isKnownAsOwn && !p.hasMoved()
-		isLeftBehind := r.wish == bounce && w.hasLeft(p, r.address, d.from, d.to)
+		isLeftBehind := r.wish == bounce && ch.hasLeft(p, r.address, d.from, d.to)
 		if !isLeftBehind && (!isOwn || !isTakenBack) {
 			return false
 		}
@@ -209,9 +217,10 @@ func (w *world) judgeDues() {
 		case d.mayHaveInherited:
 			w.tolerate(inheritedRefusal, "%s never got %s %s", d.person.main.id, d.mailing.name, d.subject)
 		default:
-			refusals := w.refusalsBy(d.person, d.to)
+			refusals := d.mailing.channel.refusalsBy(d.person, d.to)
 			c := w.circumstancesOfMail(d.mailing, d.person).
 				with(halfMerged, w.isHalfMerged(d.person)).
+				with(secondChannel, d.mailing.channel != w.channels[0]).
 				with("came-back", len(refusals) > 0).
 				with("before-channel", slices.ContainsFunc(refusals, w.cameBeforeChannel)).
 				with(ownConsent, w.has(ownConsent))

@@ -7,7 +7,7 @@ import (
 
 // judgeRefusals is law 1: no request begins for a person or an address that has refused, until that is taken back.
 func (w *world) judgeRefusals(m *mail) {
-	for _, r := range w.refusalsAgainst(m.account, m.address, w.decidedAt(m), m.began) {
+	for _, r := range m.mailing.channel.refusalsAgainst(m.account, m.address, w.decidedAt(m), m.began) {
 		w.violate(mailAfterRefusal, w.circumstancesOfRefusal(r, m), "%s at %s, after the %s of %s", m, w.clock(m.began), r.wish, w.clock(r.at))
 	}
 	w.Judged[lawOfRefusals]++
@@ -17,45 +17,49 @@ func (w *world) judgeRefusals(m *mail) {
 }
 
 // refusalsAgainst returns the refusals that forbid a mail to an account at an address, for all of some time.
-func (w *world) refusalsAgainst(a *account, address string, from, to time.Time) []*choice {
-	return where(w.choices, func(r *choice) bool {
-		if !r.isRefusal() || !r.acknowledgedBy(from) && !w.foundNoRoom(r, from, to) {
+func (ch *channel) refusalsAgainst(a *account, address string, from, to time.Time) []*choice {
+	choices := ch.ownChoices()
+	return where(choices, func(r *choice) bool {
+		if !r.isRefusal() || !ch.mustCount(r) || !r.acknowledgedBy(from) && !ch.foundNoRoom(r, from, to) {
 			return false
 		}
-		if w.isPlainValue(r) && w.restoredOver(&r.fact, to) != nil && !w.rollbacksKeep(r, a) {
+		if r.wish == answerNo {
+			return r.acknowledgedBy(from) && ch.answerForbids(r, a, address, from, to)
+		}
+		if ch.isPlainValue(r) && ch.restoredOver(&r.fact, to) != nil && !ch.rollbacksKeep(r, a) {
 			return false
 		}
 		// An erasure takes the person's own refusals with it, and data from before it is ignored.
-		isOfPerson := r.wish != bounce && r.account != nil && (w.knowsAsOne(r.account, a, from) || w.refusedAsOne(r, a)) && !r.person.main.erased.sentBy(to)
-		hasLeft := w.isPlainValue(r) && r.person.hasMoved()
+		isOfPerson := r.wish != bounce && r.account != nil && (ch.knowsAsOne(r.account, a, from) || ch.refusedAsOne(r, a)) && !r.person.main.erased.sentBy(to)
+		hasLeft := ch.isPlainValue(r) && r.person.hasMoved()
 		isOfAddress := r.address == address && !hasLeft && (r.way == byStatement || r.way == byProvider || !r.person.main.erased.sentBy(to))
-		if w.isOfAccountAlone(r) {
-			isOfPerson = isOfPerson && (r.account == a || w.withdrawsForTarget(r))
+		if ch.isOfAccountAlone(r) {
+			isOfPerson = isOfPerson && (r.account == a || ch.withdrawsForTarget(r))
 			isOfAddress = false
 		}
-		return (isOfPerson || isOfAddress) && !slices.ContainsFunc(w.choices, func(c *choice) bool {
+		return (isOfPerson || isOfAddress) && !slices.ContainsFunc(choices, func(c *choice) bool {
 			// Somebody else's dated opt-in opens the address, and does not free the person who has refused.
-			opensAddress := !isOfPerson && c.way == byShop
+			opensAddress := !isOfPerson && (c.way == byShop || c.wish == rejoin)
 			isEntitled := c.person == r.person || c.address == address && (r.account == nil || r.person.isErased() || c.wish == subscribe || opensAddress)
 			// A SUBSCRIBE is for all who have its address when it arrives, wherever they have refused.
-			isEntitled = isEntitled || c.wish == subscribe && r.address != address && w.hadOnArrival(r.person, c.address, c)
-			return isEntitled && c.sentBy(to) && c.takesBack(r) && w.mayOverrule(c, r)
+			isEntitled = isEntitled || c.wish == subscribe && r.address != address && ch.hadOnArrival(r.person, c.address, c)
+			return isEntitled && c.sentBy(to) && c.takesBack(r) && ch.mayOverrule(c, r)
 		})
 	})
 }
 
 // withdrawsForTarget says whether the channel has seen the consent of a merged account turn false.
-func (w *world) withdrawsForTarget(r *choice) bool {
-	return !w.isPlainValue(r) && r.account.merged.wasSent() && w.channel.acknowledgedBy(r.account.merged.firstSent())
+func (ch *channel) withdrawsForTarget(r *choice) bool {
+	return !ch.isPlainValue(r) && r.account.merged.wasSent() && ch.declared.acknowledgedBy(r.account.merged.firstSent())
 }
 
 // rollbacksKeep says whether each restore has brought back the yes of an account, and could still read its no in the base that it replaced.
-func (w *world) rollbacksKeep(r *choice, a *account) bool {
-	return r.account == a && !r.person.wasMerged() && !slices.ContainsFunc(w.rollbacks, func(back *rollback) bool {
-		hasYes := slices.ContainsFunc(w.choices, func(c *choice) bool {
-			return c.account == a && c.wish == optIn && w.knows(&c.fact, back.backup.began, back.backup.began)
+func (ch *channel) rollbacksKeep(r *choice, a *account) bool {
+	return r.account == a && !r.person.wasMerged() && !slices.ContainsFunc(ch.rollbacks, func(back *rollback) bool {
+		hasYes := slices.ContainsFunc(ch.ownChoices(), func(c *choice) bool {
+			return c.account == a && c.wish == optIn && ch.knows(&c.fact, back.backup.began, back.backup.began)
 		})
-		canReadNo := back.kind == rolledBack && w.channel.acknowledgedBy(back.began)
+		canReadNo := back.kind == rolledBack && ch.declared.acknowledgedBy(back.began)
 		return !canReadNo || !hasYes || !r.acknowledgedBy(back.began) || r.sentBy(back.backup.ended)
 	})
 }
@@ -67,7 +71,7 @@ func (w *world) refusedAsOne(r *choice, a *account) bool {
 		return false
 	}
 	merged := a.merged.firstSent()
-	wasKnown := w.channel.acknowledgedBy(merged) && w.knows(&r.person.signUp.fact, merged, merged)
+	wasKnown := w.declared.acknowledgedBy(merged) && w.knows(&r.person.signUp.fact, merged, merged)
 	return wasKnown && !slices.ContainsFunc(w.rollbacks, func(back *rollback) bool {
 		return !back.backup.endedBy(merged) || !r.acknowledgedBy(back.began)
 	})
@@ -75,18 +79,18 @@ func (w *world) refusedAsOne(r *choice, a *account) bool {
 
 // isPlainValue says whether a no came as an attribute, without withdrawing a consent that a channel knew. A restore may discard such a
 // value as it does any other, and it does not stay with an address.
-func (w *world) isPlainValue(r *choice) bool {
+func (ch *channel) isPlainValue(r *choice) bool {
 	if r.way != asAttribute {
 		return false
 	}
 	first := r.firstSent()
-	for _, c := range w.choices {
+	for _, c := range ch.ownChoices() {
 		if c.account == r.account && c.isRefusal() && c.sentBy(first) {
 			first = c.firstSent()
 		}
 	}
-	return !w.channel.acknowledgedBy(first) || !slices.ContainsFunc(w.choices, func(c *choice) bool {
-		return c.account == r.account && c.wish == optIn && w.knows(&c.fact, first, first)
+	return !ch.declared.acknowledgedBy(first) || !slices.ContainsFunc(ch.ownChoices(), func(c *choice) bool {
+		return c.account == r.account && c.wish == optIn && ch.knows(&c.fact, first, first)
 	})
 }
 
@@ -108,7 +112,7 @@ func (w *world) mayMeetInMerge(c, refusal *choice) bool {
 		return c.person.wasMerged()
 	}
 	merged := guest.merged.firstSent()
-	knewBoth := w.channel.acknowledgedBy(merged) && w.knows(&refusal.fact, merged, time.Now()) && !anyOverlaps(c.deliveries, merged, time.Now())
+	knewBoth := w.declared.acknowledgedBy(merged) && w.knows(&refusal.fact, merged, time.Now()) && !anyOverlaps(c.deliveries, merged, time.Now())
 	return !knewBoth
 }
 
@@ -120,7 +124,7 @@ func (w *world) foundNoRoom(r *choice, from, to time.Time) bool {
 	})
 }
 
-func (w *world) cameBeforeChannel(c *choice) bool { return !w.channel.acknowledgedBy(c.firstSent()) }
+func (w *world) cameBeforeChannel(c *choice) bool { return !w.declared.acknowledgedBy(c.firstSent()) }
 
 func (w *world) circumstancesOfRefusal(r *choice, m *mail) circumstances {
 	isFollowedBy := func(wish wish) bool {
@@ -129,6 +133,8 @@ func (w *world) circumstancesOfRefusal(r *choice, m *mail) circumstances {
 		})
 	}
 	return append(w.restoredOver(&r.fact, m.began), r.way, string(r.wish)).
+		with("topic", r.topic != "").
+		with(secondChannel, m.mailing.channel != w.channels[0]).
 		with("other-address", r.address != m.address && r.person.hasMoved() && r.person.firstMove.Before(m.began)).
 		with("other-contact", r.account != nil && r.account != m.account).
 		with("then-unblocked", isFollowedBy(unblock)).

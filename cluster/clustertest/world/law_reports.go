@@ -53,7 +53,7 @@ func (w *world) judgeRecord(r row) {
 	due, now := m.started.firstSent().Add(m.delay), time.Now()
 	wasInterrupted := len(m.holds) > 0 || a.owner.wasMerged() || anyOverlaps(w.interruptions, due, now)
 	// The request may have been for an address that the person has left since.
-	hadRefused := !slices.ContainsFunc(a.owner.addresses, func(address string) bool { return len(w.refusalsAgainst(a, address, due, now)) == 0 })
+	hadRefused := !slices.ContainsFunc(a.owner.addresses, func(address string) bool { return len(m.channel.refusalsAgainst(a, address, due, now)) == 0 })
 	if hadRefused || !wasInterrupted {
 		c := circumstances{}.with("had-refused", hadRefused).with("interrupted", wasInterrupted)
 		w.violate(recordedUnposted, c, "%s to %s is recorded under the key %.6s", m.name, a.id, r["message"])

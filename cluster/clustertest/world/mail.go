@@ -127,6 +127,6 @@ func (t turn) open() bool {
 	}
 	o := &opening{mail: mails[len(mails)-1], at: time.Now()}
 	t.opens = append(t.opens, o)
-	t.report(t.fromSendGrid("open", o.mail, &o.fact))
+	t.report(t.fromSendGrid("open", "", o.mail, &o.fact))
 	return true
 }

@@ -9,6 +9,7 @@ import (
 // mailing is a campaign or a trigger, as its marketer means it.
 type mailing struct {
 	kind, name string // as statements write them
+	channel    *channel
 	started    fact
 	holds      []*hold
 
@@ -62,14 +63,14 @@ func (w *world) mailingNamed(name string) *mailing {
 	return nil
 }
 
-func (t turn) newCampaign(audience, options string) *mailing {
-	c := &mailing{kind: "CAMPAIGN", name: fmt.Sprint("c", len(t.campaigns)+1)}
+func (t turn) newCampaign(ch *channel, audience, options string) *mailing {
+	c := &mailing{kind: "CAMPAIGN", name: fmt.Sprint("c", len(t.campaigns)+1), channel: ch}
 	if t.oneIn(2) {
 		c.delay = time.Duration(1+t.random.IntN(8)) * time.Second
 		options += fmt.Sprintf(", at = now() + %s", c.delay)
 	}
 	options += pick(t.random, []string{"", ", batch = 3", ", rate = 2 PER 1s"})
-	c.definition = fmt.Sprintf("FOR %s WITH (channel = mail%s)", audience, options)
+	c.definition = fmt.Sprintf("FOR %s WITH (channel = %s%s)", audience, ch.name, options)
 	t.campaigns = append(t.campaigns, c)
 	return c
 }
@@ -88,7 +89,7 @@ func (t turn) send() bool {
 	if t.hasJustSent() {
 		return false
 	}
-	t.launch(t.newCampaign("TRUE", ""))
+	t.launch(t.newCampaign(t.anyChannel(), "TRUE", ""))
 	return true
 }
 
@@ -96,7 +97,7 @@ func (t turn) send() bool {
 func (t turn) sendTest() bool {
 	tests := where(t.campaigns, func(c *mailing) bool { return c.letter().isTest })
 	if len(tests)%2 == 0 {
-		test := t.newCampaign("TRUE", ", split = (a = 25, b = 25)")
+		test := t.newCampaign(t.anyChannel(), "TRUE", ", split = (a = 25, b = 25)")
 		test.isTest = true
 		t.launch(test)
 		return true
@@ -105,7 +106,7 @@ func (t turn) sendTest() bool {
 	if !t.knows(&test.started, time.Now(), time.Now()) {
 		return false
 	}
-	rest := t.newCampaign("DID NOT campaign_plan[campaign = '"+test.name+"']", "")
+	rest := t.newCampaign(test.channel, "DID NOT campaign_plan[campaign = '"+test.name+"']", "")
 	rest.test = test
 	t.launch(rest)
 	return true

@@ -13,7 +13,7 @@ import (
 func (t turn) mistype() bool {
 	p := t.person
 	owner := pick(t.random, t.people)
-	if refusal := pick(t.random, t.refusalsOfOthers(p, time.Now())); refusal != nil {
+	if refusal := pick(t.random, t.channels[0].refusalsOfOthers(p, time.Now())); refusal != nil {
 		owner = refusal.person
 	}
 	if p.isCustomer() || p.signUp != nil || p.hasHad(owner.address()) {
@@ -32,21 +32,22 @@ func (t turn) mistype() bool {
 // wrongFile is a list of customers that was taken for a suppression list, until its repair is acknowledged.
 type wrongFile struct {
 	*period
-	listed []*person
+	listed  []*person
+	channel *channel
 }
 
 func (t turn) unsubscribeWrongFile() bool {
-	if !t.channel.acknowledgedBy(time.Now()) {
+	if !t.declared.acknowledgedBy(time.Now()) {
 		return false
 	}
-	file := &wrongFile{beginPeriod(), where(t.people, func(p *person) bool { return p == t.person || t.oneIn(2) })}
+	file := &wrongFile{beginPeriod(), where(t.people, func(p *person) bool { return p == t.person || t.oneIn(2) }), t.anyChannel()}
 	t.wrongFiles = append(t.wrongFiles, file)
 	var addresses []string
 	for _, p := range file.listed {
 		addresses = append(addresses, "'"+p.address()+"'")
 	}
 	reason := fmt.Sprint("file ", t.newID())
-	t.run(fmt.Sprintf("UNSUBSCRIBE ADDRESS %s FROM mail REASON '%s'", strings.Join(addresses, ", "), reason))
+	t.run(fmt.Sprintf("UNSUBSCRIBE ADDRESS %s FROM %s REASON '%s'", strings.Join(addresses, ", "), file.channel.name, reason))
 	t.sleep(upTo(t.random, 5*time.Second))
 	t.run(fmt.Sprintf("DELETE FROM channel_choices WHERE reason = '%s'", reason))
 	file.end()
@@ -57,6 +58,7 @@ func (t turn) unsubscribeWrongFile() bool {
 func (w *world) meetsWrongFile(d due) bool {
 	housemates := where(w.people, d.person.livesWith)
 	return slices.ContainsFunc(w.wrongFiles, func(file *wrongFile) bool {
-		return file.overlaps(d.from, d.to) && slices.ContainsFunc(file.listed, func(p *person) bool { return slices.ContainsFunc(housemates, p.livesWith) })
+		hasAddress := slices.ContainsFunc(file.listed, func(p *person) bool { return slices.ContainsFunc(housemates, p.livesWith) })
+		return hasAddress && file.channel == d.mailing.channel && file.overlaps(d.from, d.to)
 	})
 }

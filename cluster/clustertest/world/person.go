@@ -76,6 +76,11 @@ func (p *person) isErased() bool       { return p.main.erased.wasSent() }
 func (p *person) hasMoved() bool       { return len(p.addresses) > 1 }
 func (p *person) wasMerged() bool      { return p.guest.merged.wasSent() || p.visitor.merged.wasSent() }
 
+// accountsAtShop returns those that have a record.
+func (p *person) accountsAtShop() []*account {
+	return where(p.accounts(), func(a *account) bool { return a.record != nil })
+}
+
 func (p *person) wasMergedDuring(f *fact) bool {
 	return p.guest.merged.racedWith(f) || p.visitor.merged.racedWith(f)
 }

@@ -23,19 +23,28 @@ type plant struct {
 }
 
 var plants = []plant{
-	{"refusal-before-a-delayed-mail", lawOfRefusals, "live/trigger/handover.go", "(s *sender) whyBarred(", "r.Barred"},
+	{"refusal-before-a-delayed-mail", lawOfRefusals, "live/trigger/handover.go", "(s *sender) whyBarred(", "0"},
 	{"merge-of-a-refusing-guest", lawOfRefusals, "marketing/merge/choices.go", "(m *merger) carryChoices(", "nil"},
-	{"refuser-moves-in-and-out", lawOfDelivery, "marketing/consent/edit.go", "(e *edit) depart(", ""},
+	{"opt-in-to-another-topic", lawOfRefusals, "catalog/reach/reach.go", "canLift(", "f.Lifts() && f.Time > refusal.Time"},
+	{"subscribe-to-one-of-two-channels", lawOfRefusals, "catalog/reach/reach.go", "(r *Rules) counts(", "!f.Is(tables.TakesBack)"},
+	{"answer-before-a-move", lawOfRefusals, "marketing/consent/follow.go", "(d *draft) followRows(", ""},
+	{"refusal-before-a-kill", lawOfRefusals, "marketing/consent/verdicts.go", "(d *draft) judge(", "nil"},
+	{"topic-left-on-one-channel", lawOfDelivery, "marketing/consent/channels.go", "(r Record) channelsOf(", "nil"},
+	{"answer-in-contact-scope", lawOfDelivery, "catalog/tables/scope.go", "InContactScope(", "refusals"},
+	{"refuser-moves-in-and-out", lawOfDelivery, "catalog/tables/fact_row.go", "(t *Table) HasRow(", "t.HasChoices(key)"},
 	{"housemate-of-a-refuser-moves-out", lawOfDelivery, "marketing/consent/report.go", "(r *Report) isForHolders(", "true"},
 	{"cancel-of-a-waiting-campaign", lawOfHolds, "marketing/campaign/runner_define.go", "(r Runner) stop(", `r.confirm(nil, "stopped")`},
 	{"old-export-after-an-erasure", lawOfIdentity, "marketing/identity/deletion.go", "(r Registry) leaveTombstones(", "nil"},
 	{"outdated-order-comes-again", lawOfOrders, "marketing/preset/shopify.go", "shopifyVersion(", `milliseconds(r.at("created_at").instant()), 0`},
-	{"purchase-after-several-mails", lawOfReports, "marketing/campaign/report/credit.go", "(r *reporter) wins(", `""`},
+	{"purchase-after-several-mails", lawOfReports, "marketing/campaign/report/credit.go", "(r *reporter) purchases(", "reactions{events: r.roles.With(schema.RoleBought), arePurchases: true}"},
+	{"answer-before-a-restore", lawOfRestores, "marketing/consent/follow.go", "(d *draft) followRows(", ""},
 	{"pause-before-a-rollback", lawOfRestores, "node/internal/backups/protections_replay.go", "(pr *protector) keepStops(", "nil"},
 }
 
 // plantVariable names the plant that is active, so that one build serves for all.
 const plantVariable = "MUSTER_WORLD_PLANT"
+
+func (p plant) path() string { return filepath.Join("..", "..", p.file) }
 
 func (p plant) insertInto(t *testing.T, source string) string {
 	before, rest, found := strings.Cut(source, "\nfunc "+p.function)
@@ -50,12 +59,23 @@ func (p plant) insertInto(t *testing.T, source string) string {
 	return before + "\nfunc " + p.function + signature + " {" + fault + body
 }
 
+// TestPlantsHaveTheirPlaces lets the gate notice a renamed function, without the cost of a second build.
+func TestPlantsHaveTheirPlaces(t *testing.T) {
+	for _, p := range plants {
+		source, err := os.ReadFile(p.path())
+		if err != nil {
+			t.Fatal(err)
+		}
+		p.insertInto(t, string(source))
+	}
+}
+
 // buildWithPlants returns the path of a test binary. An overlay leaves the source tree as it is.
 func buildWithPlants(t *testing.T) string {
 	folder := t.TempDir()
 	copies := map[string]string{}
 	for _, p := range plants {
-		original := filepath.Join("..", "..", p.file)
+		original := p.path()
 		source, err := os.ReadFile(cmp.Or(copies[original], original))
 		if err != nil {
 			t.Fatal(err)

@@ -85,14 +85,17 @@ func (w *world) fromStripe(event, object string, facts ...*fact) *message {
 	return w.newMessage(stripe, fmt.Sprintf(form, w.newID(), event, time.Now().Unix(), object), facts...)
 }
 
-// fromSendGrid returns an event about a mail, with the metadata that the mail had.
-func (w *world) fromSendGrid(event string, about *mail, facts ...*fact) *message {
+// fromSendGrid returns an event about a mail, with the metadata that the mail had. The topic may be empty.
+func (w *world) fromSendGrid(event, topic string, about *mail, facts ...*fact) *message {
 	metadata := ""
 	if about.account != nil {
 		metadata = fmt.Sprintf(`,"contact_id":%q`, about.account.id)
 	}
 	if about.mailing != nil && about.mailing.isCampaign() {
 		metadata += fmt.Sprintf(`,"campaign":%q`, about.mailing.name)
+	}
+	if topic != "" {
+		metadata += `,"asm_group_id":` + topic
 	}
 	const form = `[{"event":%q,"email":%q,"timestamp":%d,"sg_event_id":"e%d"%s}]`
 	return w.newMessage(sendgrid, fmt.Sprintf(form, event, about.address, time.Now().Unix(), w.newID(), metadata), facts...)

@@ -14,7 +14,8 @@ CREATE ATTRIBUTE news BOOL
 CREATE ATTRIBUTE level INT
 CREATE OBJECT card (points INT)
 CREATE EVENT order_completed (order_id TEXT, total INT) ID order_id
-CREATE EVENT goodbye ID event_id WITH (role = unsubscribed)
+CREATE EVENT goodbye (channel TEXT) ID event_id WITH (role = unsubscribed)
+CREATE EVENT answer (given BOOL) ID event_id
 CREATE EVENT sent (message TEXT, campaign TEXT, variant TEXT, trigger TEXT, step INT) ID message
 CREATE LIVE SEGMENT readers AS news`
 
@@ -37,7 +38,7 @@ var sources = []struct{ name, definition string }{
 
 const (
 	analyst      = "analyst"
-	draft        = "farewell" // a campaign that is in every backup, and is sent last
+	draft        = "farewell" // the last campaign of the first channel
 	welcomeSteps = 3
 )
 
@@ -69,10 +70,11 @@ func (w *world) openShop() {
 		w.secrets[s.name] = secretInAnswer.FindString(w.run("CREATE SOURCE " + s.name + " " + s.definition))
 	}
 	w.secrets[analyst] = secretInAnswer.FindString(w.run("CREATE TOKEN " + analyst + " ROLES read, export ON " + shopBase))
-	w.welcome = &mailing{kind: "TRIGGER", name: "welcome"}
-	w.receipt = &mailing{kind: "TRIGGER", name: "receipt"}
+	w.planChannels()
+	w.welcome = &mailing{kind: "TRIGGER", name: "welcome", channel: w.channels[0]}
+	w.receipt = &mailing{kind: "TRIGGER", name: "receipt", channel: w.channels[0]}
 	if !w.has(lateChannel) {
-		w.declareChannel()
+		w.declareChannels()
 	}
 	for number := range peopleInWorld {
 		p := w.newPerson(number)
@@ -84,6 +86,7 @@ func (w *world) openShop() {
 		}
 	}
 	w.loadExport(w.takeExport())
+	w.loadAnswers()
 	w.run("INSERT INTO card (contact, id, points) SELECT id, 'first', 1 FROM contacts")
 	// If this failed without a mask, its failure with one would prove nothing.
 	w.must(w.analystsQuestion())
@@ -100,18 +103,19 @@ func (w *world) joinConsent() {
 	}
 }
 
-// declareChannel creates the channel and its triggers, unless they exist.
-func (w *world) declareChannel() {
-	if w.channel.wasSent() {
+// declareChannels creates the channels and their triggers, unless they exist.
+func (w *world) declareChannels() {
+	if w.declared.wasSent() {
 		return
 	}
-	statement := fmt.Sprintf("CREATE CHANNEL IF NOT EXISTS mail ADDRESS email CONSENT (%s = 'subscribed') POST '%s'", w.consentColumn(), w.providerURL)
-	if w.has(contactScope) {
-		statement += " WITH (consent_scope = 'contact')"
+	for _, ch := range w.channels[1:] {
+		w.run(ch.definition())
 	}
-	w.run(statement, &w.channel)
+	w.run(w.channels[0].definition(), &w.declared)
 	w.joinConsent()
 	w.run("CREATE TRIGGER IF NOT EXISTS welcome ON SEGMENT readers ENTERED WITH (channel = mail, once = TRUE, record = sent) THEN AFTER 3s THEN AFTER 2s", &w.welcome.started)
 	w.run("CREATE TRIGGER IF NOT EXISTS receipt ON EVENT purchase AFTER 2s WITH (channel = mail, fields = (order_id), record = sent)", &w.receipt.started)
-	w.run("CREATE CAMPAIGN IF NOT EXISTS " + draft + " FOR TRUE WITH (channel = mail)")
+	for _, ch := range w.channels {
+		w.run(fmt.Sprintf("CREATE CAMPAIGN IF NOT EXISTS %s FOR TRUE WITH (channel = %s)", ch.farewell, ch.name))
+	}
 }

@@ -2,6 +2,7 @@ package world
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"net/http"
 	"sync"
@@ -199,18 +200,14 @@ func (v *virtual) Restore(store string) {
 	v.start(v.all())
 }
 
-func (v *virtual) CacheFaults(base string) []string {
-	n := v.cluster.Node(0)
+func (v *virtual) CacheFaults(i int, base string) ([]string, error) {
+	n := v.cluster.Node(i)
 	if err := n.SyncCatalog(v.t.Context()); err != nil {
-		return []string{err.Error()}
+		return nil, err
 	}
 	sch, exists := n.Catalog().Base(base)
 	if !exists {
-		return nil
+		return nil, fmt.Errorf("there is no base %s", base)
 	}
-	faults, err := consent.Of(n, sch).Differences(v.t.Context())
-	if err != nil {
-		faults = append(faults, err.Error())
-	}
-	return faults
+	return consent.Of(n, sch).Differences(v.t.Context())
 }

@@ -25,7 +25,8 @@ type world struct {
 
 	providerURL string
 	secrets     map[string]string // of the sources and the analyst
-	channel     fact              // it is declared, with its triggers
+	channels    []*channel
+	declared    fact // all channels exist
 
 	people     []*person
 	accounts   map[string]*account
@@ -66,6 +67,8 @@ type Outcome struct {
 	Transcript []string
 	// Judged counts the cases to which each law applied, by its number.
 	Judged [laws + 1]int
+	// AuditedCrashes counts the kills after which the caches were compared with the rules.
+	AuditedCrashes int
 	// Met has the pairs of features that were at work together.
 	Met [][2]string
 }
@@ -166,10 +169,10 @@ func (w *world) play() {
 	for _, s := range w.history.steps {
 		w.sleep(time.Until(began.Add(s.at)))
 		if s.at > migration {
-			w.declareChannel()
+			w.declareChannels()
 		}
 		needsChannel := s.action.role == marketer || s.action.role == administrator
-		if needsChannel && !w.channel.wasSent() {
+		if needsChannel && !w.declared.wasSent() {
 			continue
 		}
 		w.spawn(&running, func() { w.take(s) })
@@ -207,7 +210,7 @@ func (w *world) take(s step) {
 
 // finish delivers what is late, ends all pauses, and waits until Muster has nothing left to do.
 func (w *world) finish() {
-	w.declareChannel()
+	w.declareChannels()
 	for len(w.delayed) > 0 {
 		w.deliverDelayed(0)
 	}
@@ -216,11 +219,13 @@ func (w *world) finish() {
 			w.resume(m)
 		}
 	}
-	// The last campaign puts every refusal and every consent to the test.
+	// The last campaigns put every refusal and every consent to the test.
 	w.sleep(w.deployment.Transit())
-	last := &mailing{kind: "CAMPAIGN", name: draft}
-	w.campaigns = append(w.campaigns, last)
-	w.run("SEND "+last.String(), &last.started)
+	for _, ch := range w.channels {
+		last := &mailing{kind: "CAMPAIGN", name: ch.farewell, channel: ch}
+		w.campaigns = append(w.campaigns, last)
+		w.run("SEND "+last.String(), &last.started)
+	}
 	began := time.Now()
 	for calm := 0; calm < 3; w.sleep(time.Second) {
 		calm++
@@ -285,9 +290,7 @@ func (w *world) judge() {
 		w.judgeHolds(m)
 		w.judgeMailToErased(m)
 	}
-	for _, fault := range w.deployment.CacheFaults(shopBase) {
-		w.violate(wrongCache, nil, "%s", fault)
-	}
+	w.judgeCaches()
 	w.judgeKeys()
 	w.judgeDues()
 	w.judgeErasures(time.Now(), w.ask(allContacts))
