@@ -1,19 +1,11 @@
 package consent
 
 import (
-	"fmt"
 	"slices"
-	"strconv"
 	"sync/atomic"
 
-	"github.com/zeebo/xxh3"
-
-	"github.com/musterdb/muster/cluster/internal/channelplan"
-	"github.com/musterdb/muster/cluster/internal/consentlog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine"
-	"github.com/musterdb/muster/query/bind"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -40,69 +32,22 @@ func stateOf(n *node.Node, sch *schema.Schema) *baseState {
 	return state.(*baseState)
 }
 
-// wholeChannel is a channel with all terms of its consent.
-type wholeChannel struct {
-	*channel
-	rows   channelplan.Rows
-	inputs engine.Inputs
-	table  schema.TableID // of its cache
-	built  built
-}
-
-func (r Record) bindWhole(definition *schema.Segment, sch *schema.Schema) (*wholeChannel, error) {
-	whole, err := channelplan.Bind(definition, sch, bind.Options{Clock: r.node.Clock(sch), Tables: r.node.Tables(sch)})
-	if err != nil {
-		return nil, err
-	}
-	ch := &wholeChannel{
-		channel: &channel{Record: r, definition: definition, boundTo: sch, address: whole.Address, consent: whole.Consent},
-		rows:    whole.Rows, inputs: consentlog.InputsOf(&whole), table: sch.Refusals(definition.Name),
-	}
-	address := definition.Address
-	if whole.Address.IsStored {
-		address = plan.String(whole.Address.Text)
-	}
-	ch.built.Definition = hashOf(ch.table, address, ch.consentTopic(), channelplan.Topic(whole.Rows.No), definition.ConsentOfContact)
-	ch.built.Lists = whole.Rows.Lists
-	if whole.Rows.Listed != nil { // their plans differ with each version of a list
-		ch.built.Definition = hashOf(ch.built.Definition, definition.Text)
-	}
-	return ch, nil
-}
-
-func hashOf(parts ...any) string {
-	return strconv.FormatUint(xxh3.HashString(fmt.Sprintln(parts...)), 36)
-}
-
-// everybody returns a channel by which contacts can be found in a base that has none.
-func (r Record) everybody() (*wholeChannel, error) {
-	return r.bindWhole(&schema.Segment{Address: "id", Text: "TRUE"}, r.schema())
-}
-
-func (ch *wholeChannel) name() string { return ch.definition.Name }
-
-// mayDecline says whether the data of one contact can close an address for others.
-func (ch *wholeChannel) mayDecline() bool {
-	return !ch.definition.ConsentOfContact && (ch.consent.IsOneTerm || ch.rows.Declines != nil || ch.rows.Latest != nil)
-}
-
 // boundChannels is all of a schema.
 type boundChannels struct {
 	sch *schema.Schema
-	all []*wholeChannel
+	all []*channel
 	// identity changes when the shards must read anything otherwise.
 	identity string
 }
 
 func (r Record) bindAll() (*boundChannels, error) {
 	b := &boundChannels{sch: r.schema()}
+	var err error
+	if b.all, err = r.channelsIn(b.sch); err != nil {
+		return nil, err
+	}
 	var parts []any
-	for i := range b.sch.Channels {
-		ch, err := r.bindWhole(&b.sch.Channels[i], b.sch)
-		if err != nil {
-			return nil, err
-		}
-		b.all = append(b.all, ch)
+	for _, ch := range b.all {
 		parts = append(parts, ch.built.Definition)
 		for _, id := range ch.inputs.Attrs {
 			attr, _ := b.sch.AttrByID(id)
@@ -127,8 +72,7 @@ func (r Record) bindAll() (*boundChannels, error) {
 }
 
 func (k *keeper) bindChannels() (err error) {
-	readsMore := func(ch *wholeChannel) bool { return !ch.isIndexed() || ch.rows.Listed != nil }
-	if k.bound == nil || k.bound.sch != k.schema() || slices.ContainsFunc(k.bound.all, readsMore) {
+	if k.bound == nil || k.bound.sch != k.schema() || slices.ContainsFunc(k.bound.all, (*channel).readsBeyondSchema) {
 		k.bound, err = k.bindAll()
 	}
 	return err

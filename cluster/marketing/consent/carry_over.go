@@ -33,7 +33,7 @@ func (ch *channel) carryOverFrom(name string) (*carryOver, error) {
 	source, err := ch.declared(name)
 	if source != nil && err == nil {
 		c.definition = source.definition
-		c.hasSameConsent = source.consentTopic() == ch.consentTopic()
+		c.hasSameConsent = source.topic == ch.topic
 	}
 	return c, err
 }
@@ -126,7 +126,7 @@ func (c *carryOver) wouldRefuse(facts reach.Record, r scalar.Recipient) bool {
 
 // hasMoreRefusals says whether the source refuses some address that the target does not, and would after the copy.
 func (c *carryOver) hasMoreRefusals() bool {
-	facts, target := c.target.facts(), c.target.table(c.target.definition.Name)
+	facts, target := c.target.facts(), c.target.refusals()
 	for key := range facts.keys {
 		r := scalar.Recipient{Address: scalar.Address{Key: key, Spelled: key}}
 		if key > 0 && len(target.Standing(r).InScopeOf(c.target.definition).Refusals()) == 0 && c.wouldRefuse(facts.Record, r) {

@@ -35,50 +35,6 @@ type contact struct {
 
 func (c contact) exists() bool { return c.Person != 0 }
 
-// channel is the definition of a channel, bound.
-type channel struct {
-	Record
-	definition *schema.Segment
-	dropped    *channelplan.Dropped // nil outside of a merge
-
-	boundTo *schema.Schema
-	address channelplan.Address
-	consent channelplan.Consent
-	topic   string // see consentTopic
-}
-
-// declared returns the channel of a table, or nil if that has none.
-func (r Record) declared(name string) (*channel, error) {
-	definition, ok := r.schema().Channel(name)
-	if !ok || name == commonTable {
-		return nil, nil
-	}
-	ch := &channel{Record: r, definition: definition}
-	return ch, ch.bind()
-}
-
-func (ch *channel) bind() error { return ch.bindTo(ch.schema()) }
-
-func (ch *channel) bindTo(sch *schema.Schema) (err error) {
-	ch.topic = ""
-	opt := bind.Options{Clock: ch.node.Clock(sch), Tables: ch.node.Tables(sch)}
-	ch.boundTo = sch
-	ch.address, err = channelplan.BindAddress(ch.definition, sch, opt)
-	switch {
-	case err != nil:
-	case ch.dropped != nil:
-		ch.consent, err = channelplan.BindDroppedConsent(ch.definition, ch.address, *ch.dropped, sch, opt)
-	default:
-		ch.consent, err = channelplan.BindConsent(ch.definition, ch.address, sch, opt)
-	}
-	return err
-}
-
-// isIndexed says whether the shards can read single contacts without a query.
-func (ch *channel) isIndexed() bool {
-	return ch.address.IsStored && ch.dropped == nil
-}
-
 // read returns the contact of each of some ids. A nil channel finds none.
 func (ch *channel) read(ctx context.Context, ids []string) ([]contact, error) {
 	contacts := make([]contact, len(ids))
@@ -173,32 +129,4 @@ func (ch *channel) holders(ctx context.Context, keys []int64) (map[int64][]strin
 			found[c.Address.Key] = append(found[c.Address.Key], strings.Clone(id))
 		}
 	})
-}
-
-// channels returns the declared channels.
-func (r Record) channels() (all []*channel, _ error) {
-	definitions := r.schema().Channels
-	for i := range definitions {
-		ch := &channel{Record: r, definition: &definitions[i]}
-		if err := ch.bind(); err != nil {
-			return nil, err
-		}
-		all = append(all, ch)
-	}
-	return all, nil
-}
-
-// consentTopic identifies the definition under which a withdrawal was read.
-func (ch *channel) consentTopic() string {
-	if ch.topic == "" {
-		ch.topic = channelplan.Topic(ch.consent.No)
-	}
-	return ch.topic
-}
-
-// hasDeclines says whether a consent that was always false blocks the other contacts at its address.
-func (ch *channel) hasDeclines() bool { return ch.consent.IsOneTerm && !ch.definition.ConsentOfContact }
-
-func (ch *channel) hasAddressOf(other *channel) bool {
-	return plan.String(ch.address.Text) == plan.String(other.address.Text)
 }

@@ -55,7 +55,7 @@ func (q definitionRequest) apply(d *draft, _ *reply) error {
 			return err
 		}
 	}
-	ch, err := d.bindWhole(&schema.Segment{Name: q.Name, Address: q.Address, Text: q.Consent, ConsentOfContact: q.ConsentOfContact}, d.schema())
+	ch, err := d.bindChannel(&schema.Segment{Name: q.Name, Address: q.Address, Text: q.Consent, ConsentOfContact: q.ConsentOfContact}, d.schema())
 	if err != nil {
 		return err
 	}

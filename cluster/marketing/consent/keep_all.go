@@ -87,10 +87,10 @@ func (r Record) isBehind() bool {
 		return false
 	}
 	bound, err := r.bindAll()
-	if err != nil || slices.ContainsFunc(bound.all, func(ch *wholeChannel) bool { return stored.Built[ch.name()] != ch.built }) {
+	if err != nil || slices.ContainsFunc(bound.all, func(ch *channel) bool { return stored.Built[ch.name()] != ch.built }) {
 		return true
 	}
-	if !slices.ContainsFunc(bound.all, func(ch *wholeChannel) bool { return ch.built.Lists != "" }) {
+	if !slices.ContainsFunc(bound.all, func(ch *channel) bool { return ch.built.Lists != "" }) {
 		followed.Store(bound.sch)
 	}
 	return false

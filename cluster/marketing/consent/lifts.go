@@ -112,7 +112,7 @@ func (ch *channel) foreseeLifts(ctx context.Context, rows []writtenRow) error {
 	if err != nil {
 		return err
 	}
-	isRefused := ch.table(ch.definition.Name).KeyTest(len(rows))
+	isRefused := ch.refusals().KeyTest(len(rows))
 	rows = slices.DeleteFunc(rows, func(row writtenRow) bool {
 		written := reader.read(row)
 		return !isRefused(written.Person) && !isRefused(written.Address.Key)

@@ -112,8 +112,8 @@ func (o Observer) MayBeOverruled(ctx context.Context, sch *schema.Schema, parts 
 		if r.hasOldWriter() || sch.Channels[i].ConsentOfContact || !live.Reads(sch, sch.Refusals(sch.Channels[i].Name)) {
 			continue
 		}
-		ch := &channel{Record: r, definition: &sch.Channels[i]}
-		if err := ch.bind(); err != nil {
+		ch, err := r.bindChannel(&sch.Channels[i], r.schema())
+		if err != nil {
 			return false, err
 		}
 		if isTaken, err := ch.entersTakenAddress(ctx, rowsThatWrite(parts, ch.addressAttributes())); isTaken || err != nil {
@@ -172,7 +172,7 @@ func (o Observer) Refusals(ctx context.Context, sch *schema.Schema, channel stri
 	if !isDeclared || !r.factsTable().IsComplete() {
 		return nil, nil
 	}
-	ch, err := r.bindWhole(definition, sch)
+	ch, err := r.bindChannel(definition, sch)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 
 // rebuildOutdated also empties the tables that are no longer a cache, since nothing would take an erased person out of them.
 func (k *keeper) rebuildOutdated(ctx context.Context) error {
-	isOutdated := func(ch *wholeChannel) bool { return k.Stale || k.Built[ch.name()] != ch.built }
+	isOutdated := func(ch *channel) bool { return k.Stale || k.Built[ch.name()] != ch.built }
 	if !k.Stale && len(k.Built) == len(k.bound.all) && !slices.ContainsFunc(k.bound.all, isOutdated) {
 		return nil
 	}
@@ -138,7 +138,7 @@ func (d *draft) reconcile(v *view, person int64, isRedefined bool) {
 		return
 	}
 	isOfOtherConsent := func(f tables.Fact) bool {
-		isCurrent := f.Topic == v.consentTopic() || f.Topic == channelplan.Topic(v.rows.No)
+		isCurrent := f.Topic == v.topic || f.Topic == channelplan.Topic(v.rows.No)
 		return f.Kind == tables.Withdrawal && f.Person == person && f.Topic != "" && !isCurrent
 	}
 	if slices.ContainsFunc(d.on(v).AgainstAnywhere(person), isOfOtherConsent) {

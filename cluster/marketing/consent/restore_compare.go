@@ -81,7 +81,7 @@ func (book addressBook) hasElsewhere(c contact) bool {
 // that is back under another id, which cannot be one that the backup has elsewhere. declined has the addresses that a contact closes
 // whom the backup lacks.
 func (ch *channel) readNoes(ctx context.Context, inBackup addressBook) (persons, noes, declined sortedKeys, _ error) {
-	cache := ch.table(ch.definition.Name)
+	cache := ch.refusals()
 	err := ch.scan(ctx, nil, func(_ string, c contact) {
 		persons = append(persons, c.Person)
 		if c.answer != no {
@@ -130,7 +130,7 @@ func (c *comparison) compareChannel(ctx context.Context, definition *schema.Segm
 			return
 		}
 		if stands, isTakenBack := c.withdrawalOf(definition, was, 0); !stands && !isTakenBack {
-			c.addRefusal(definition, tables.Fact{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: restored.consentTopic()}, was)
+			c.addRefusal(definition, tables.Fact{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: restored.topic}, was)
 		}
 	})
 	return cmp.Or(err, c.keepUnwatchedNoes(ctx, present, restored, persons, addresses))

@@ -169,8 +169,8 @@ func (r Record) convertWithoutAddresses(ctx context.Context, name string, h *his
 	if len(h.entries) == 0 {
 		return nil
 	}
-	everybody := &channel{Record: r, definition: &schema.Segment{Name: name, Address: "id", Text: "TRUE"}}
-	if err := everybody.bind(); err != nil {
+	everybody, err := r.bindChannel(&schema.Segment{Name: name, Address: "id", Text: "TRUE"}, r.schema())
+	if err != nil {
 		return err
 	}
 	var survivors survivors

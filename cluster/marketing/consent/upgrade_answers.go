@@ -186,7 +186,7 @@ func (ch *channel) succeedInAnswers(ctx context.Context, old *channel) error {
 
 // addressesWithNoes returns the keys of those that have a decline in an event, or may need one.
 func (ch *channel) addressesWithNoes(ctx context.Context) (keys []int64, err error) {
-	for key, choices := range ch.table(ch.definition.Name).AllChoices() {
+	for key, choices := range ch.refusals().AllChoices() {
 		if slices.ContainsFunc(choices.All, isNoInEvent) {
 			keys = append(keys, key)
 		}

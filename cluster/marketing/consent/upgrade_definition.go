@@ -20,8 +20,8 @@ func (r Record) beforeOldDefinition(ctx context.Context, definition *schema.Segm
 	if err := r.createTable(ctx, definition.Name); err != nil {
 		return err
 	}
-	ch := &channel{Record: r, definition: definition}
-	if err := ch.bind(); err != nil {
+	ch, err := r.bindChannel(definition, r.schema())
+	if err != nil {
 		return err
 	}
 	old, err := ch.predecessor()
@@ -58,7 +58,7 @@ func (ch *channel) followDefinition(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	isSame := old != nil && old.consentTopic() == ch.consentTopic() && old.hasAddressOf(ch) && old.hasDeclines() == ch.hasDeclines()
+	isSame := old != nil && old.topic == ch.topic && old.hasAddressOf(ch) && old.hasDeclines() == ch.hasDeclines()
 	isHalfRedefined := ch.hasIntentToRedefine(ch.definition.Name)
 	if isSame && isHalfRedefined && old.definition.Text == ch.definition.Text && old.definition.ConsentOfContact == ch.definition.ConsentOfContact {
 		old, isSame = nil, false // the statement is repeated, and the definition that it has replaced is gone
@@ -99,7 +99,7 @@ func (ch *channel) succeed(ctx context.Context, old *channel, isStored bool) err
 		}
 		e.linkStored(c)
 		isOutdated := slices.ContainsFunc(e.choices(c.Person).Standing(c.Address.Medium), func(old tables.Choice) bool {
-			return old.Kind == tables.Withdrawal && old.Person == c.Person && old.Topic != ch.consentTopic()
+			return old.Kind == tables.Withdrawal && old.Person == c.Person && old.Topic != ch.topic
 		})
 		if isStored && isOutdated && c.answer != no {
 			e.consentAs(c.Person, c.Person, byLeaving)
@@ -158,8 +158,7 @@ func (ch *channel) predecessor() (*channel, error) {
 	if !wasDeclared {
 		return nil, nil
 	}
-	old := &channel{Record: ch.Record, definition: definition}
-	err := old.bindTo(ch.base)
+	old, err := ch.bindChannel(definition, ch.base)
 	old.boundTo = ch.boundTo // the same attributes have the same ids there
 	return old, err
 }

@@ -32,7 +32,7 @@ func (ch *channel) findSurvivors(ctx context.Context, h *history) (s survivors, 
 	var claimed []int64
 	err := ch.scan(ctx, nil, func(_ string, c contact) {
 		for _, entry := range h.of(c.Person, name) {
-			for _, address := range addressesRefusedAt(ch.table(name), c, entry.time) {
+			for _, address := range addressesRefusedAt(ch.refusals(), c, entry.time) {
 				claimed = append(claimed, address)
 				s.messages = append(s.messages, entry.fingerprint())
 			}
@@ -42,7 +42,7 @@ func (ch *channel) findSurvivors(ctx context.Context, h *history) (s survivors, 
 		return s, err
 	}
 	slices.Sort(claimed)
-	for key, choices := range ch.table(name).AllChoices() {
+	for key, choices := range ch.refusals().AllChoices() {
 		for _, c := range choices.All {
 			if c.Kind == tables.Block && c.IsFromProvider() {
 				s.newBlockTimes = append(s.newBlockTimes, c.Time)

@@ -132,7 +132,7 @@ func (w *contactsWrite) addConcerned(ctx context.Context, write *consentWrite) e
 	if !slices.ContainsFunc(w.newRows, func(row writtenRow) bool { return row.writesAny(attrs) }) {
 		return nil
 	}
-	isRecorded := w.table(write.definition.Name).KeyTest(len(w.newRows))
+	isRecorded := write.refusals().KeyTest(len(w.newRows))
 	isAddressConcerned, err := w.addressTest(ctx, write.channel, isRecorded)
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ func (r Record) unfinishedOld(ctx context.Context, upsert *change.Upsert, unchan
 	ids := change.ContactIDs(upsert)
 	for _, ch := range channels {
 		var rows []writtenRow
-		isRecorded := ch.table(ch.definition.Name).KeyTest(len(unchanged))
+		isRecorded := ch.refusals().KeyTest(len(unchanged))
 		for _, row := range unchanged {
 			if followsCutOff || isRecorded(scalar.PersonKey(ids.At(row))) {
 				rows = append(rows, writtenRow{part: upsert, row: row, id: string(ids.At(row))})

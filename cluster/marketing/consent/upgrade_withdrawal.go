@@ -51,7 +51,7 @@ func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 	}) {
 		return
 	}
-	c := e.asLatest(tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: ch.consentTopic(), Person: r.Person}, r)
+	c := e.asLatest(tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: ch.topic, Person: r.Person}, r)
 	if !isNew && recorded != yes {
 		c.Reason = tables.ReasonDeclined
 	}
@@ -67,7 +67,7 @@ func (ch *channel) withdraw(e *edit, r scalar.Recipient, isNew bool) {
 // it, the latest first. It returns none of these if anything else has lifted it too.
 func (ch *channel) subscribedWithdrawal(e *edit, c contact) (withdrawal tables.Choice, subscriptions []tables.Choice) {
 	withdrawal = e.lastConsentValue(c.Person)
-	if !isWithdrawn(withdrawal) || withdrawal.IsUnconfirmed() || withdrawal.Topic != ch.consentTopic() {
+	if !isWithdrawn(withdrawal) || withdrawal.IsUnconfirmed() || withdrawal.Topic != ch.topic {
 		return withdrawal, nil
 	}
 	if ch.hasWithdrawn(e, c) || e.hasTakenBackNo(c.Person) {
@@ -90,7 +90,7 @@ func (ch *channel) subscribedWithdrawal(e *edit, c contact) (withdrawal tables.C
 
 // noteUnconfirmed keeps a restore from mailing a person at the address that they have left. Nobody has said no at the new one.
 func (ch *channel) noteUnconfirmed(e *edit, person int64) {
-	c := tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonUnconfirmed, Topic: ch.consentTopic(), Person: person}
+	c := tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonUnconfirmed, Topic: ch.topic, Person: person}
 	e.add(person, e.asLatest(c, scalar.Recipient{Person: person}))
 }
 
@@ -182,7 +182,7 @@ func (ch *channel) storeOldFormerRows(ctx context.Context, rows []writtenRow, re
 				c := e.withdrawAs(written.Person, target.Recipient, reason)
 				e.record(c, scalar.Recipient{Person: target.Person, Address: written.Address})
 				if recorded == yes && ch.definition.ConsentOfContact {
-					c.Topic = ch.consentTopic()
+					c.Topic = ch.topic
 					e.record(c, target.Recipient)
 				}
 			default:
@@ -231,7 +231,7 @@ func (ch *channel) storeOldNoes(ctx context.Context, withoutCell []scalar.Recipi
 				return c.Kind == tables.Withdrawal && !c.IsDeclined() && c.Person == r.Person
 			})
 			if !isRecorded {
-				e.record(e.asLatest(tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: ch.consentTopic(), Person: r.Person}, r), r)
+				e.record(e.asLatest(tables.Choice{Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: ch.topic, Person: r.Person}, r), r)
 			}
 		}
 		return nil

@@ -30,7 +30,7 @@ func (h holder) consents() bool { return h.answer == yes && !h.rowsSayNo && !h.r
 
 // view has the contacts of a channel that were read for one piece of work. A later write reaches the keeper through its shard's log.
 type view struct {
-	*wholeChannel
+	*channel
 	byPerson  map[int64]holder // the zero holder if there is no such contact
 	byAddress map[int64][]holder
 	isCrowded map[int64]bool // byAddress has only some of its holders
@@ -38,8 +38,8 @@ type view struct {
 	dirty []int64
 }
 
-func newView(ch *wholeChannel) *view {
-	return &view{wholeChannel: ch, byPerson: map[int64]holder{}, byAddress: map[int64][]holder{}, isCrowded: map[int64]bool{}}
+func newView(ch *channel) *view {
+	return &view{channel: ch, byPerson: map[int64]holder{}, byAddress: map[int64][]holder{}, isCrowded: map[int64]bool{}}
 }
 
 func (v *view) declines(h holder) bool {
@@ -164,7 +164,7 @@ func (keys sortedKeys) has(key int64) bool {
 }
 
 // scanHolders visits the contacts that meet a condition, or with nil all. The id is valid during the call.
-func (ch *wholeChannel) scanHolders(ctx context.Context, where plan.Expr, visit func(id string, h holder)) error {
+func (ch *channel) scanHolders(ctx context.Context, where plan.Expr, visit func(id string, h holder)) error {
 	const ofRows = 4 // the first column of channelplan.Rows
 	q, err := bind.Rows(bind.ContactsTable, nil, ch.boundTo, bind.Options{Clock: ch.node.Clock(ch.boundTo)})
 	if err != nil {
@@ -190,7 +190,7 @@ func (ch *wholeChannel) scanHolders(ctx context.Context, where plan.Expr, visit 
 	return err
 }
 
-func (ch *wholeChannel) withRows(h holder, columns []arrow.Array, row int) holder {
+func (ch *channel) withRows(h holder, columns []arrow.Array, row int) holder {
 	if ch.rows.No != nil {
 		h.rowsSayNo = columns[0].(*array.Boolean).Value(row)
 		columns = columns[1:]
@@ -249,15 +249,15 @@ func (c *addressCensus) sharedWithNoes() (shared []int64) {
 }
 
 // withdrawal returns that of a recipient's attributes, as yet without times.
-func (ch *wholeChannel) withdrawal(r scalar.Recipient) tables.Fact {
+func (ch *channel) withdrawal(r scalar.Recipient) tables.Fact {
 	return tables.Fact{
-		Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: ch.consentTopic(), Channel: ch.name(),
+		Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: ch.topic, Channel: ch.name(),
 		Person: r.Person, Address: r.Address.Key, Medium: r.Address.Medium,
 	}
 }
 
 // pageSize returns how many of some keys are read at once. Without an index, each page costs a scan.
-func (ch *wholeChannel) pageSize(ctx context.Context, keys int) int {
+func (ch *channel) pageSize(ctx context.Context, keys int) int {
 	const mostScans = 8
 	if ch.isIndexed() {
 		return pageSizeOf(ctx)
