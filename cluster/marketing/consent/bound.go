@@ -2,6 +2,7 @@ package consent
 
 import (
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/node"
@@ -15,6 +16,8 @@ type baseState struct {
 	watched atomic.Pointer[watched]
 	// followed is a schema that the caches were seen to follow, and whose consents read no list.
 	followed atomic.Pointer[schema.Schema]
+	// idle has, by name, a bound *channel that no sender is using.
+	idle sync.Map
 }
 
 // watched is what the shards follow under a schema.
@@ -30,6 +33,17 @@ func stateOf(n *node.Node, sch *schema.Schema) *baseState {
 		state, _ = node.RecordWriters(n).LoadOrStore(sch.Base, &baseState{keeper: keeper{Record: Of(n, sch)}})
 	}
 	return state.(*baseState)
+}
+
+// borrowChannel binds a declared channel only if the node has none at hand for the schema. The caller may use it until it calls giveBack.
+func (r Record) borrowChannel(definition *schema.Segment) (_ *channel, giveBack func(), err error) {
+	idle := &stateOf(r.node, r.base).idle
+	found, _ := idle.LoadAndDelete(definition.Name)
+	ch, isBound := found.(*channel)
+	if !isBound || ch.boundTo != r.base || ch.readsBeyondSchema() {
+		ch, err = r.bindChannel(definition, r.base)
+	}
+	return ch, func() { idle.Store(definition.Name, ch) }, err
 }
 
 // boundChannels is all of a schema.

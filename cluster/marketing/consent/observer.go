@@ -172,10 +172,11 @@ func (o Observer) Refusals(ctx context.Context, sch *schema.Schema, channel stri
 	if !isDeclared || !r.factsTable().IsComplete() {
 		return nil, nil
 	}
-	ch, err := r.bindChannel(definition, sch)
+	ch, giveBack, err := r.borrowChannel(definition)
 	if err != nil {
 		return nil, err
 	}
+	defer giveBack()
 	v := newView(ch)
 	if ch.isIndexed() && (ch.mayDecline() || !r.facts().isEmpty()) {
 		addresses := make([]int64, len(recipients))
