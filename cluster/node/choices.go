@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -24,8 +25,8 @@ type WriteObserver interface {
 	BeforeWrite(ctx context.Context, sch *schema.Schema, parts []change.Part, isLoad bool) (after func() error, _ error)
 	// MayBeOverruled says whether that function may take a contact out of a live segment that the write puts it into.
 	MayBeOverruled(ctx context.Context, sch *schema.Schema, parts []change.Part) (bool, error)
-	// AfterListChange runs before a change of a list or a look-up is acknowledged.
-	AfterListChange(ctx context.Context, sch *schema.Schema, list schema.TableID) error
+	// AfterInputChange runs before a change of a list, a look-up or a static segment is acknowledged. A channel may read that.
+	AfterInputChange(ctx context.Context, sch *schema.Schema) error
 	BeforeErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error
 
 	// Serve answers CallRecord on the catalog's leader.
@@ -129,22 +130,13 @@ func (n *Node) holdIfOverruled(ctx context.Context, o WriteObserver, sch *schema
 	return step, err
 }
 
-// afterListChange tells the node's observer. sch may be nil.
-func (n *Node) afterListChange(ctx context.Context, sch *schema.Schema, list schema.TableID) error {
-	if o := n.observer.Load(); o != nil && sch != nil && len(sch.Channels) > 0 {
-		return unrecordedConsent(ctx, (*o).AfterListChange(ctx, sch, list))
-	}
-	return nil
-}
-
-// afterReplacement tells the node's observer of a list or a static segment that may have replaced one in a consent. sch may be nil.
-func (n *Node) afterReplacement(ctx context.Context, sch *schema.Schema, replaces bool) error {
+// afterInputChange tells the node's observer, if a channel depends on a definition that the change may concern. sch may be nil.
+func (n *Node) afterInputChange(ctx context.Context, sch *schema.Schema, mayConcern func(*schema.Segment) bool) error {
 	o := n.observer.Load()
-	if o == nil || sch == nil || !replaces || len(sch.Channels) == 0 || n.cat.ClusterVersion() < catalog.VersionOfSafeDefaults {
+	if o == nil || sch == nil || !slices.ContainsFunc(sch.ReadBy(sch.Channels), mayConcern) {
 		return nil
 	}
-	_, err := (*o).Settle(ctx, sch)
-	return unrecordedConsent(ctx, err)
+	return unrecordedConsent(ctx, (*o).AfterInputChange(ctx, sch))
 }
 
 type writerKey struct{}

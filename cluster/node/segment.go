@@ -93,7 +93,7 @@ func (n *Node) PublishSegment(ctx context.Context, base schema.BaseID, id schema
 // PublishSegmentIf is PublishSegment that fails with the error of check, which sees exactly the schema that is changed.
 func (n *Node) PublishSegmentIf(ctx context.Context, base schema.BaseID, id schema.SegmentID, replace bool, check func(*schema.Schema) error) (*schema.Schema, error) {
 	next, err := n.publishSegment(ctx, base, id, replace, check)
-	return next, cmp.Or(err, n.afterReplacement(ctx, next, replace))
+	return next, cmp.Or(err, n.afterInputChange(ctx, next, func(d *schema.Segment) bool { return replace && d.Attr != 0 }))
 }
 
 func (n *Node) publishSegment(ctx context.Context, base schema.BaseID, id schema.SegmentID, replace bool, check func(*schema.Schema) error) (*schema.Schema, error) {

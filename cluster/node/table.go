@@ -63,7 +63,7 @@ func (n *Node) Tables(sch *schema.Schema) catalog.Tables { return n.cat.Tables(s
 // PublishTable ends the building of a list. Without replace it fails if a list of its name was made meanwhile.
 func (n *Node) PublishTable(ctx context.Context, base schema.BaseID, id schema.TableID, replace bool) (*schema.Schema, error) {
 	next, err := n.publishTable(ctx, base, id, replace)
-	return next, cmp.Or(err, n.afterReplacement(ctx, next, replace))
+	return next, cmp.Or(err, n.afterInputChange(ctx, next, func(d *schema.Segment) bool { return replace && len(d.Tables) > 0 }))
 }
 
 func (n *Node) publishTable(ctx context.Context, base schema.BaseID, id schema.TableID, replace bool) (*schema.Schema, error) {

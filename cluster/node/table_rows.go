@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
@@ -37,7 +38,7 @@ func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.Tab
 	if err != nil {
 		return done, err
 	}
-	return done, n.afterListChange(ctx, n.cat.BaseByID(base), id)
+	return done, n.afterInputChange(ctx, n.cat.BaseByID(base), func(d *schema.Segment) bool { return slices.Contains(d.Tables, id) })
 }
 
 func (n *Node) changeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {

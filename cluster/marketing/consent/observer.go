@@ -149,11 +149,10 @@ func (ch *channel) entersTakenAddress(ctx context.Context, rows []writtenRow) (b
 	return false, err
 }
 
-// AfterListChange implements node.WriteObserver.
-func (o Observer) AfterListChange(ctx context.Context, sch *schema.Schema, list schema.TableID) error {
+// AfterInputChange implements node.WriteObserver.
+func (o Observer) AfterInputChange(ctx context.Context, sch *schema.Schema) error {
 	r := Of(o.Node, sch)
-	isRead := slices.ContainsFunc(sch.ReadBy(sch.Channels), func(d *schema.Segment) bool { return slices.Contains(d.Tables, list) })
-	if r.hasOldWriter() || !isRead {
+	if r.hasOldWriter() {
 		return nil
 	}
 	return r.settle(ctx)
