@@ -16,30 +16,13 @@ import (
 
 // Reading contacts as a channel sees them, by their ids or their addresses. The address must be channelplan.Address.IsStored.
 
-// Recipient is the address of a contact, and the two conditions of channelplan.Consent.
-type Recipient struct {
-	Index   int // of its id in the request
-	Address scalar.Address
-	Yes, No bool
-}
-
 type recipientsRequest struct {
 	Address, Consent string // as schema.Segment has them
 	IDs              []string
 	Keys             []int64 // of addresses
 }
 
-// foundHolders has a key and an id for each contact.
-type foundHolders struct {
-	Keys []int64
-	IDs  []string
-}
-
-var (
-	recipientsInspection    = inspection[recipientsRequest, []Recipient]{"recipients", readRecipients}
-	addressesInspection     = inspection[recipientsRequest, foundHolders]{"addresses", findAddresses}
-	addressCountsInspection = inspection[recipientsRequest, []int32]{"address counts", countAddresses}
-)
+var addressCountsInspection = inspection[recipientsRequest, []int32]{"address counts", countAddresses}
 
 func (q *recipientsRequest) bind(in inspected) (address channelplan.Address, consent channelplan.Consent, err error) {
 	sch := in.n.newest(in.schema)
@@ -56,36 +39,6 @@ func (q *recipientsRequest) bind(in inspected) (address channelplan.Address, con
 	return address, consent, err
 }
 
-func readRecipients(_ context.Context, in inspected, q recipientsRequest) (found []Recipient, _ error) {
-	address, consent, err := q.bind(in)
-	if err != nil {
-		return nil, err
-	}
-	readers, err := newRecipientReaders(address, consent)
-	if err != nil {
-		return nil, err
-	}
-	err = in.eachContact(q.IDs, func(i int, v *storage.View, row uint32) {
-		if found == nil {
-			found = make([]Recipient, 0, len(q.IDs))
-		}
-		yes := readers[1].IsTrue(v, row)
-		found = append(found, Recipient{i, readers[0].Address(v, row), yes, !yes && readers[2].IsTrue(v, row)})
-	})
-	return found, err
-}
-
-// ReadRecipients calls each for every id that a contact has.
-func ReadRecipients(ctx context.Context, n *Node, sch *schema.Schema, ch *schema.Segment, ids []string, each func(Recipient)) error {
-	fragments, err := recipientsInspection.read(ctx, n, groupsOfContacts(ids, sch), sch, recipientsRequest{Address: ch.Address, Consent: ch.Text, IDs: ids})
-	for _, found := range fragments {
-		for _, r := range found {
-			each(r)
-		}
-	}
-	return err
-}
-
 func (q *recipientsRequest) eachShard(in inspected, f func(*engine.Shard, channelplan.Address) error) error {
 	address, _, err := q.bind(in)
 	for _, g := range in.groups {
@@ -96,30 +49,6 @@ func (q *recipientsRequest) eachShard(in inspected, f func(*engine.Shard, channe
 	return err
 }
 
-func findAddresses(_ context.Context, in inspected, q recipientsRequest) (found foundHolders, err error) {
-	err = q.eachShard(in, func(shard *engine.Shard, address channelplan.Address) error {
-		_, err := shard.FindRecipients(address.Text, address.Env, q.Keys, func(key int64, v *storage.View, row uint32) {
-			found.Keys = append(found.Keys, key)
-			found.IDs = append(found.IDs, string(v.ID(row)))
-		})
-		return err
-	})
-	return found, err
-}
-
-// HoldersOfAddresses returns the ids of the contacts by the keys of their addresses. Each shard keeps an index from then on, with at
-// most 64 holders of an address.
-func HoldersOfAddresses(ctx context.Context, n *Node, sch *schema.Schema, ch *schema.Segment, keys []int64) (map[int64][]string, error) {
-	fragments, err := addressesInspection.read(ctx, n, groupsOfBase(sch), sch, recipientsRequest{Address: ch.Address, Keys: keys})
-	holders := make(map[int64][]string, len(keys))
-	for _, found := range fragments {
-		for i, key := range found.Keys {
-			holders[key] = append(holders[key], found.IDs[i])
-		}
-	}
-	return holders, err
-}
-
 func countAddresses(_ context.Context, in inspected, q recipientsRequest) ([]int32, error) {
 	counts := make([]int32, len(q.Keys))
 	return counts, q.eachShard(in, func(shard *engine.Shard, address channelplan.Address) error {
@@ -127,7 +56,7 @@ func countAddresses(_ context.Context, in inspected, q recipientsRequest) ([]int
 	})
 }
 
-// MaybeShared returns those of the keys of some addresses for which HoldersOfAddresses may find several contacts.
+// MaybeShared returns those of the keys of some addresses for which FindChannelContacts may find several contacts.
 func MaybeShared(ctx context.Context, n *Node, sch *schema.Schema, ch *schema.Segment, keys []int64) (shared []int64, _ error) {
 	fragments, err := addressCountsInspection.read(ctx, n, groupsOfBase(sch), sch, recipientsRequest{Address: ch.Address, Keys: keys})
 	for i, key := range keys {
@@ -172,8 +101,13 @@ type channelContacts struct {
 
 var channelContactsInspection = inspection[channelContactsRequest, channelContacts]{"contacts of a channel", readChannelContacts}
 
-// FindChannelContacts returns some contacts as a channel sees them. Of the crowded addresses it returns only some holders.
+// FindChannelContacts returns some contacts as a channel sees them. A search by keys makes each shard keep an index, with at most 64 holders
+// of an address. Of the crowded addresses, which have more, it returns only some.
 func FindChannelContacts(ctx context.Context, n *Node, sch *schema.Schema, ch *schema.Segment, search ContactSearch) (found []ChannelContact, crowded []int64, _ error) {
+	if n.mayHaveOldSearchers(search) {
+		found, err := findAmongOldNodes(ctx, n, sch, ch, search)
+		return found, nil, err
+	}
 	groups := groupsOfBase(sch)
 	if len(search.Keys) == 0 {
 		groups = groupsOfContacts(search.IDs, sch)

@@ -41,13 +41,8 @@ func (ch *channel) read(ctx context.Context, ids []string) ([]contact, error) {
 	if ch == nil || len(ids) == 0 {
 		return contacts, nil
 	}
-	if ch.isIndexed() {
-		return contacts, node.ReadRecipients(linearizable(ctx), ch.node, ch.schema(), ch.definition, ids, func(r node.Recipient) {
-			contacts[r.Index] = contact{scalar.Recipient{Person: personKey(ids[r.Index]), Address: r.Address}, channelplan.AnswerOf(r.Yes, r.No)}
-		})
-	}
 	found := make(map[int64]contact, len(ids))
-	err := ch.scan(ctx, amongIDs(ids), func(_ string, c contact) { found[c.Person] = c })
+	err := ch.search(ctx, node.ContactSearch{IDs: ids}, func(_ string, c contact) { found[c.Person] = c })
 	for i, id := range ids {
 		contacts[i] = found[personKey(id)]
 	}
@@ -120,13 +115,26 @@ func (ch *channel) holders(ctx context.Context, keys []int64) (map[int64][]strin
 	}
 	slices.Sort(keys)
 	keys = slices.Compact(keys)
-	if ch.isIndexed() {
-		return node.HoldersOfAddresses(linearizable(ctx), ch.node, ch.schema(), ch.definition, keys)
-	}
 	found := map[int64][]string{}
-	return found, ch.scan(ctx, nil, func(id string, c contact) {
-		if _, sought := slices.BinarySearch(keys, c.Address.Key); sought {
+	return found, ch.search(ctx, node.ContactSearch{Keys: keys, WithIDs: true}, func(id string, c contact) {
+		if sortedKeys(keys).has(c.Address.Key) {
 			found[c.Address.Key] = append(found[c.Address.Key], strings.Clone(id))
 		}
 	})
+}
+
+// search visits some contacts, and without an index may visit others too. The id is valid during the call.
+func (ch *channel) search(ctx context.Context, search node.ContactSearch, visit func(id string, c contact)) error {
+	switch {
+	case ch.isIndexed():
+	case search.IDs != nil:
+		return ch.scan(ctx, amongIDs(search.IDs), visit)
+	default:
+		return ch.scan(ctx, nil, visit)
+	}
+	found, _, err := node.FindChannelContacts(linearizable(ctx), ch.node, ch.schema(), ch.definition, search)
+	for _, c := range found {
+		visit(c.ID, contact{c.Recipient, c.Answer})
+	}
+	return err
 }

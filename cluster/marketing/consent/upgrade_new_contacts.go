@@ -9,7 +9,6 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/text"
-	"github.com/musterdb/muster/storage/schema"
 )
 
 // A new contact withdraws nothing. It concerns a channel only if the record knows its id or its address, if it shares that address, or
@@ -32,7 +31,7 @@ type contactsWrite struct {
 // newAddresses is what the channels with one address know of the new contacts. Each field is nil until one of them needs it.
 type newAddresses struct {
 	taken  map[int64][]string // the holders before the write
-	stored []node.Recipient   // by row; Index is -1 if there is no such contact
+	stored []contact          // by row
 	shared map[int64]bool     // after the write; it may have too many
 }
 
@@ -155,7 +154,7 @@ func (w *contactsWrite) addressTest(ctx context.Context, ch *channel, isRecorded
 	}
 	known := w.addresses[ch.definition.Address]
 	return func(row int) bool {
-		isGone := known.stored[row].Index < 0
+		isGone := !known.stored[row].exists()
 		a := known.stored[row].Address
 		return isGone || known.shared[a.Key] || isRecorded(a.Key) || a.Spelled != a.Key && isRecorded(a.Spelled)
 	}, w.readAddresses(ctx, ch, known)
@@ -164,11 +163,9 @@ func (w *contactsWrite) addressTest(ctx context.Context, ch *channel, isRecorded
 // readAddresses reads what a channel needs after the write, and no earlier one has read.
 func (w *contactsWrite) readAddresses(ctx context.Context, ch *channel, known *newAddresses) error {
 	ctx = linearizable(ctx)
+	var err error
 	if known.stored == nil {
-		known.stored = slices.Repeat([]node.Recipient{{Index: -1}}, len(w.newIDs))
-		addressAlone := &schema.Segment{Address: ch.definition.Address, Text: "TRUE"}
-		err := node.ReadRecipients(ctx, w.node, w.schema(), addressAlone, w.newIDs, func(r node.Recipient) { known.stored[r.Index] = r })
-		if err != nil {
+		if known.stored, err = ch.read(ctx, w.newIDs); err != nil {
 			return err
 		}
 	}
@@ -179,7 +176,6 @@ func (w *contactsWrite) readAddresses(ctx context.Context, ch *channel, known *n
 	for i, r := range known.stored {
 		keys[i] = r.Address.Key
 	}
-	var err error
 	known.shared, err = ch.maybeShared(ctx, keys)
 	return err
 }
