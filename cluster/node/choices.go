@@ -27,6 +27,8 @@ type WriteObserver interface {
 	MayBeOverruled(ctx context.Context, sch *schema.Schema, parts []change.Part) (bool, error)
 	// AfterInputChange runs before a change of a list, a look-up or a static segment is acknowledged. A channel may read that.
 	AfterInputChange(ctx context.Context, sch *schema.Schema) error
+	// BeforeReplacement runs before a static segment that a channel reads gets other members. The attributes are those of the two segments.
+	BeforeReplacement(ctx context.Context, sch *schema.Schema, present, next schema.AttrID) error
 	BeforeErasure(ctx context.Context, sch *schema.Schema, ids [][]byte) error
 
 	// Serve answers CallRecord on the catalog's leader.
@@ -128,6 +130,24 @@ func (n *Node) holdIfOverruled(ctx context.Context, o WriteObserver, sch *schema
 		step.Hold(sch)
 	}
 	return step, err
+}
+
+// beforeReplacement tells the node's observer if a segment that is being built will replace one that a channel reads. The observer may
+// change the schema, so the caller must not hold its lock.
+func (n *Node) beforeReplacement(ctx context.Context, base schema.BaseID, id schema.SegmentID, check func(*schema.Schema) error) error {
+	sch, next, err := n.buildingSegment(base, id)
+	if err != nil {
+		return err
+	}
+	o := n.observer.Load()
+	present, exists := sch.Segment(next.Name)
+	if o == nil || !exists || !slices.ContainsFunc(sch.ReadBy(sch.Channels), func(d *schema.Segment) bool { return d.ID == present.ID }) {
+		return nil
+	}
+	if err := check(sch); err != nil {
+		return err
+	}
+	return (*o).BeforeReplacement(ctx, sch, present.Attr, next.Attr)
 }
 
 // afterInputChange tells the node's observer, if a channel depends on a definition that the change may concern. sch may be nil.

@@ -92,6 +92,11 @@ func (n *Node) PublishSegment(ctx context.Context, base schema.BaseID, id schema
 
 // PublishSegmentIf is PublishSegment that fails with the error of check, which sees exactly the schema that is changed.
 func (n *Node) PublishSegmentIf(ctx context.Context, base schema.BaseID, id schema.SegmentID, replace bool, check func(*schema.Schema) error) (*schema.Schema, error) {
+	if replace {
+		if err := n.beforeReplacement(ctx, base, id, check); err != nil {
+			return nil, err
+		}
+	}
 	next, err := n.publishSegment(ctx, base, id, replace, check)
 	return next, cmp.Or(err, n.afterInputChange(ctx, next, func(d *schema.Segment) bool { return replace && d.Attr != 0 }))
 }

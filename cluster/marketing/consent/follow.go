@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/cluster/internal/consentlog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
@@ -307,8 +306,7 @@ func (d *draft) followAttributes(v *view, c *consentlog.Change, at scalar.Recipi
 func (d *draft) followRows(v *view, c *consentlog.Change, at scalar.Recipient) {
 	was, is, hasNewRows := c.Was.OfRows, c.Is.OfRows, c.Has(consentlog.HasNewRows)
 	last := d.lastValue(v, c.Person, tables.OfRows)
-	f := v.withdrawal(at)
-	f.Topic, f.Traits = channelplan.Topic(v.rows.No), tables.OfRows
+	f := v.withdrawalInRows(at)
 	f.Time = d.timeAsLatest(&f, []int64{c.Person, c.Is.Address})
 	if h := v.byPerson[c.Person]; h.answeredAt != 0 && !h.rowsDecline && h.saysNo == (is == no) {
 		f.Time, f.Traits = h.answeredAt, f.Traits|tables.Dated

@@ -39,7 +39,7 @@ type reply struct {
 func init() {
 	for _, value := range []any{
 		envelope{}, reply{}, reportsRequest{}, takeBackRequest{}, noesRequest{}, formerRowsRequest{}, mergeRequest{}, linksRequest{},
-		erasureRequest{}, definitionRequest{}, carryOverRequest{}, importRequest{}, restoreRequest{},
+		erasureRequest{}, definitionRequest{}, carryOverRequest{}, importRequest{}, restoreRequest{}, replacementRequest{},
 	} {
 		gob.Register(value)
 	}

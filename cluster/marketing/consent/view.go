@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/reach"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
@@ -254,6 +255,13 @@ func (ch *channel) withdrawal(r scalar.Recipient) tables.Fact {
 		Kind: tables.Withdrawal, Reason: tables.ReasonWithdrawn, Topic: ch.topic, Channel: ch.name(),
 		Person: r.Person, Address: r.Address.Key, Medium: r.Address.Medium,
 	}
+}
+
+// withdrawalInRows is withdrawal for the terms in events, objects and static segments.
+func (ch *channel) withdrawalInRows(r scalar.Recipient) tables.Fact {
+	f := ch.withdrawal(r)
+	f.Topic, f.Traits = channelplan.Topic(ch.rows.No), tables.OfRows
+	return f
 }
 
 // pageSize returns how many of some keys are read at once. Without an index, each page costs a scan.
