@@ -44,14 +44,13 @@ func identityOf(encoded []byte) string {
 }
 
 // InputsOf returns what a shard watches for a channel.
-func InputsOf(ch *channelplan.Channel) (in engine.Inputs) {
-	if ch.Address.IsStored {
-		in.Add(ch.Address.Text)
-	} else {
-		for _, a := range channelplan.Attributes(ch.Address.Text) {
-			in.Attrs = append(in.Attrs, a.ID)
-		}
-	}
+func InputsOf(ch *channelplan.Channel) engine.Inputs {
+	in := inputsOfConsent(ch)
+	in.Add(ch.Address.Text)
+	return in
+}
+
+func inputsOfConsent(ch *channelplan.Channel) (in engine.Inputs) {
 	for _, x := range append([]plan.Expr{ch.Consent.No, ch.Rows.No}, ch.Rows.Listed...) {
 		in.Add(x)
 	}
@@ -67,6 +66,10 @@ type Write struct {
 	Stamp  int64
 }
 
+func (w *Write) mayChange(in *engine.Inputs) bool {
+	return slices.ContainsFunc(w.Parts, in.MayChange) || w.Parts == nil && in.Events != nil
+}
+
 // watcher is the channels, bound to one shard.
 type watcher struct {
 	shard    *engine.Shard // nil until the next write
@@ -79,6 +82,8 @@ type watcher struct {
 type watchedChannel struct {
 	channelplan.Channel
 	engine.ValueWatch[Reading]
+	// moves has the events and objects that only the address reads. They are watched apart, since they must not count as HasNewRows.
+	moves   engine.ValueWatch[Reading]
 	of      *watcher
 	table   schema.TableID
 	sch     *schema.Schema
@@ -112,8 +117,11 @@ func (l *Log) Concerns(s *engine.Shard, write Write) bool {
 	}
 	w.active = w.active[:0]
 	for _, ch := range w.channels {
-		if slices.ContainsFunc(write.Parts, ch.MayChange) || write.Parts == nil && ch.Events != nil {
+		if write.mayChange(&ch.Inputs) {
 			w.active = append(w.active, &ch.ValueWatch)
+		}
+		if len(ch.moves.Events) > 0 && write.mayChange(&ch.moves.Inputs) {
+			w.active = append(w.active, &ch.moves)
 		}
 	}
 	return len(w.active) > 0
@@ -138,7 +146,10 @@ func (ch *watchedChannel) bind(definition *schema.Segment, v *storage.View) (err
 	if ch.Channel, err = channelplan.Bind(definition, ch.sch, bind.Options{Clock: ch.clock, Tables: emptyTables{}}); err != nil {
 		return err
 	}
-	ch.ValueWatch = engine.ValueWatch[Reading]{Inputs: InputsOf(&ch.Channel), View: v, Read: ch.read, Report: ch.report}
+	all, ofConsent := InputsOf(&ch.Channel), inputsOfConsent(&ch.Channel).Events
+	ch.ValueWatch = engine.ValueWatch[Reading]{Inputs: engine.Inputs{Attrs: all.Attrs, Events: ofConsent}, View: v, Read: ch.read, Report: ch.report}
+	ch.moves = engine.ValueWatch[Reading]{View: v, Read: ch.read, Report: ch.reportMove}
+	ch.moves.Events = slices.DeleteFunc(all.Events, func(id schema.EventID) bool { return slices.Contains(ofConsent, id) })
 	ofAddress := channelplan.Attributes(ch.Address.Text)
 	for _, a := range channelplan.Attributes(ch.Consent.No) {
 		if !slices.Contains(ofAddress, a) {
@@ -196,6 +207,13 @@ func (ch *watchedChannel) report(v *engine.ValueChange[Reading]) {
 	c.Flags = flagIf(v.Created, Created) | flagIf(v.Deleted, Deleted) | flagIf(v.Assigned, Assigned) | flagIf(v.HasNewRows, HasNewRows) |
 		flagIf(isMessage, IsMessage) | flagIf(v.IsVersion, IsVersion)
 	w.found = append(w.found, c)
+}
+
+// reportMove logs that a contact may have another address, which only the keeper can compute. The answers stay as they are.
+func (ch *watchedChannel) reportMove(v *engine.ValueChange[Reading]) {
+	if !v.Deleted {
+		ch.report(&engine.ValueChange[Reading]{ID: v.ID, Was: v.Is, Is: v.Is})
+	}
 }
 
 func flagIf(holds bool, flag Flags) Flags {

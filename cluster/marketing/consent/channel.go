@@ -2,6 +2,7 @@ package consent
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/zeebo/xxh3"
@@ -93,7 +94,30 @@ func (ch *channel) toBuild() built {
 	if ch.rows.Listed != nil { // their plans differ with each version of a list
 		b.Definition = hashOf(b.Definition, ch.definition.Text)
 	}
+	if !ch.address.IsStored {
+		b.Lists += ch.versionOfAddress()
+	}
 	return b
+}
+
+// versionOfAddress changes with all that a named value reads besides the data of its contact. No shard logs such a change.
+func (ch *channel) versionOfAddress() string {
+	sch := ch.boundTo
+	value, isNamed := sch.Value(ch.definition.Address)
+	if !isNamed {
+		return ""
+	}
+	var parts []any
+	for _, d := range sch.ReadBy([]schema.Segment{*value}) {
+		parts = append(parts, d.Text, d.Attr)
+		for _, id := range d.Tables {
+			// A cache changes with each rebuild, which would then never end.
+			if !slices.ContainsFunc(sch.Tables, func(t schema.Table) bool { return t.ID == id && t.Refusals }) {
+				parts = append(parts, id, ch.node.Tables(sch).Table(id).Version())
+			}
+		}
+	}
+	return hashOf(parts...)
 }
 
 func hashOf(parts ...any) string {

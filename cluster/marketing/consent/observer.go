@@ -116,16 +116,22 @@ func (o Observer) MayBeOverruled(ctx context.Context, sch *schema.Schema, parts 
 		if err != nil {
 			return false, err
 		}
-		if isTaken, err := ch.entersTakenAddress(ctx, rowsThatWrite(parts, ch.addressAttributes())); isTaken || err != nil {
+		if isTaken, err := ch.entersTakenAddress(ctx, parts); isTaken || err != nil {
 			return isTaken, err
 		}
 	}
 	return false, nil
 }
 
-func (ch *channel) entersTakenAddress(ctx context.Context, rows []writtenRow) (bool, error) {
-	if len(rows) == 0 || !ch.isIndexed() {
-		return len(rows) > 0, nil
+func (ch *channel) entersTakenAddress(ctx context.Context, parts []change.Part) (bool, error) {
+	if !ch.isIndexed() {
+		var ofAddress engine.Inputs
+		ofAddress.Add(ch.address.Text)
+		return slices.ContainsFunc(parts, ofAddress.MayChange), nil
+	}
+	rows := rowsThatWrite(parts, ch.addressAttributes())
+	if len(rows) == 0 {
+		return false, nil
 	}
 	reader, err := ch.newRowReader()
 	if err != nil {
