@@ -3,6 +3,7 @@ package workbook
 import (
 	"cmp"
 	"encoding/xml"
+	"errors"
 	"iter"
 	"slices"
 	"strings"
@@ -50,12 +51,15 @@ func (o *outline) sort() {
 	slices.Sort(o.merged)
 }
 
-// readMerges reads what follows the rows of a sheet. Damage there costs no cell.
-func (o *outline) readMerges(d *decoder) {
+// readMerges reads what follows the rows of a sheet. Damage there costs no cell, so the only error is errBeyondLimits.
+func (o *outline) readMerges(d *decoder) error {
 	for {
 		token, err := d.Token()
+		if errors.Is(err, errBeyondLimits) {
+			return err
+		}
 		if err != nil {
-			return
+			return nil
 		}
 		start, ok := token.(xml.StartElement)
 		if !ok || start.Name.Local != "mergeCell" {

@@ -144,8 +144,7 @@ func (o *outline) readRows(d *decoder, maxCells int64, awaitsCalculation bool) e
 				o.uncalculated = append(o.uncalculated, place{int32(highest), int32(column)})
 			}
 			if t.Name.Local == "sheetData" {
-				o.readMerges(d)
-				return nil
+				return o.readMerges(d)
 			}
 		case xml.StartElement:
 			switch t.Name.Local {

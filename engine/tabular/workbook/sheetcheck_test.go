@@ -131,3 +131,11 @@ func TestMemoryPerByteOfXML(t *testing.T) {
 		}
 	}
 }
+
+func TestLimitsHoldAfterTheRows(t *testing.T) {
+	for name, more := range map[string]string{"depth": strings.Repeat("<a>", 200), "attributes": "<a" + strings.Repeat(` b=""`, 70_000) + "/>"} {
+		if _, err := read(withRows(t, "c1", "</sheetData>"+more+"<sheetData>")); err == nil || !strings.Contains(err.Error(), "nests deeper") {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
