@@ -114,3 +114,15 @@ func TestDumpedWithdrawalClosesTheAddressThatItsContactLeaves(t *testing.T) {
 	f.do("UPSERT CONTACT 'a' SET ok = TRUE")
 	f.reaches("a", "twin")
 }
+
+// 0.3.0 has written these statements. The address a@x has left mail, and the contact b, who had no address, all channels.
+func TestDumpOfThePreviousReleaseIsRead(t *testing.T) {
+	f := newMailing(t)
+	const ofB = "'muster-choices:-1573588911311429904:gQAEAJqKxayvNIDQm_P1LZDC2Inx2KDrFQAMdW5zdWJzY3JpYmVkAAA'"
+	const ofA = "'muster-choices:2628294519812776474:gQAEAM2KxayvNIDQm_P1LQAADHVuc3Vic2NyaWJlZAAA'"
+	f.do("UNSUBSCRIBE ADDRESS " + ofB + ` FROM "All channels"; UNSUBSCRIBE ADDRESS ` + ofB + ", " + ofA + " FROM mail")
+	f.do("CREATE ATTRIBUTE email TEXT; CREATE CHANNEL mail ADDRESS email CONSENT (TRUE); CREATE CHANNEL offers ADDRESS email CONSENT (TRUE)")
+	f.do("INSERT INTO contacts (id, email) VALUES ('a', 'a@x'), ('b', 'b@x'), ('c', 'c@x')")
+	f.reaches("c")
+	f.answers("SELECT id FROM contacts WHERE REACHABLE BY offers ORDER BY id", "a", "c")
+}

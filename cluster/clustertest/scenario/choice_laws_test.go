@@ -253,6 +253,47 @@ func (b lawBase) erasureLeavesNoID(prefix, history string) {
 	}
 }
 
+// All contacts consent, and in the end each moves to an address of its own, so that only the person's refusals count.
+func TestDumpOfChoicesKeepsEachPersonsVerdict(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	b := newLawBase(newRestoring(t), "laws")
+	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
+	histories := map[string]string{}
+	for n := range testseed.Rounds(100) {
+		prefix := fmt.Sprint("h", n, "-")
+		steps := drawLawHistory(r)
+		if n%2 == 0 {
+			steps = append(steps, lawStep{statement: "DELETE FROM channel_choices WHERE channel = 'mail' AND contact = '§1' AND kind = 'unsubscribe'"})
+		}
+		if n%3 == 0 {
+			steps = append(steps, lawStep{statement: "UPDATE contacts SET email = NULL WHERE id = '§2'"})
+		}
+		histories[prefix] = describeSteps(b.play(prefix, steps))
+	}
+	b.must("", "UPDATE contacts SET ok = TRUE WHERE TRUE")
+	script := strings.TrimSuffix(strings.TrimSpace(b.must("", "SHOW DEFINITIONS")), ";")
+	_, definitions, _ := strings.Cut(script, "USE laws;")
+	b.do("CREATE BASE reloaded WITH (spread = 4)")
+	reloaded := lawBase{b.restoring, "reloaded"}
+	reloaded.must("", definitions)
+	const quoted = "SELECT concat('(''', id, ''',', coalesce('''' || email || '''', 'NULL'), ')') FROM contacts"
+	reloaded.must("", "INSERT INTO contacts (id, email) VALUES "+strings.Join(strings.Fields(b.must("", quoted)), ", "))
+	reloaded.must("", "UPDATE contacts SET ok = TRUE WHERE TRUE")
+	reloaded.cachesFollowTheRules("after the load")
+	var reached [2][]string
+	for i, base := range []lawBase{b, reloaded} {
+		base.must("", "UPDATE contacts SET email = id || '@own.example' WHERE TRUE")
+		base.cachesFollowTheRules("after the moves")
+		reached[i] = slices.DeleteFunc(base.reached(""), func(contact string) bool { return strings.HasPrefix(contact, "asked:") })
+	}
+	for _, contact := range slices.Concat(reached[:]...) {
+		if was, is := slices.Contains(reached[0], contact), slices.Contains(reached[1], contact); was != is {
+			_, id, _ := strings.Cut(contact, ":")
+			t.Errorf("%s is reachable: %t, and after a dump: %t, in %s", contact, was, is, histories[id[:len(id)-1]])
+		}
+	}
+}
+
 // The histories are written while the cluster is at the version of 0.3.0. The conversion is then cut off after each of its pages.
 func TestUpgradeOfChoicesFreesNobody(t *testing.T) {
 	testseed.SkipIfQuick(t)

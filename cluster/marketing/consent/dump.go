@@ -15,8 +15,8 @@ import (
 // general facts, and each other table has how its channel differs from these.
 //
 // The dump may be the template for a base in which other people have the same ids. So the row of an address names nobody, and the facts of
-// a person are tables.Awaited: they count once a contact has both that id and one of the person's addresses. Only a person without any
-// known address is recognized by the id alone.
+// a person are tables.Awaited: they count once a contact has both that id and one of the person's addresses. Only a person whose
+// contact has no address, or of whom none is known, is recognized by the id alone.
 
 const (
 	dumpedMark = "muster-choices:"
@@ -30,7 +30,7 @@ type dump struct {
 	keys  []int64 // sorted
 	// holders has those of the persons who have a contact, by the Channel of the facts and by address.
 	holders   map[string]map[int64][]reach.Holder
-	addresses map[int64][]int64 // by person, on all channels
+	addresses map[int64][]int64 // by person, on all channels; it has each person who has a contact
 }
 
 // Dump yields the name of each table with the texts of its rows, a part at a time. rows belongs to the record's schema.
@@ -91,10 +91,8 @@ func (d *dump) readContacts(ctx context.Context, r Record) error {
 		if !isScanned {
 			holders = map[int64][]reach.Holder{}
 			err := ch.scan(ctx, nil, func(_ string, c contact) {
-				if at := c.Address.Key; at != 0 && persons.has(c.Person) {
-					holder := reach.Holder{Person: c.Person, Medium: c.Address.Medium}
-					holders[at], d.holders[""][at] = append(holders[at], holder), append(d.holders[""][at], holder)
-					d.addresses[c.Person] = append(d.addresses[c.Person], at)
+				if persons.has(c.Person) {
+					d.addContact(c, holders)
 				}
 			})
 			if err != nil {
@@ -109,6 +107,17 @@ func (d *dump) readContacts(ctx context.Context, r Record) error {
 	slices.Sort(d.keys)
 	d.keys = slices.Compact(d.keys)
 	return nil
+}
+
+// addContact takes the holders of one channel.
+func (d *dump) addContact(c contact, holders map[int64][]reach.Holder) {
+	addresses := d.addresses[c.Person]
+	if at := c.Address.Key; at != 0 {
+		holder := reach.Holder{Person: c.Person, Medium: c.Address.Medium}
+		holders[at], d.holders[""][at] = append(holders[at], holder), append(d.holders[""][at], holder)
+		addresses = append(addresses, at)
+	}
+	d.addresses[c.Person] = addresses
 }
 
 // isOnlyAwaited says whether all choices under an id are from an earlier dump, whose person has not come. A contact with that id is
@@ -215,7 +224,14 @@ func ownedBy(person int64, f tables.Fact) tables.Fact {
 
 // awaiting has the facts of a person wait for a contact at one of their addresses, if any is known.
 func (d *dump) awaiting(person int64, row []tables.Fact) []tables.Fact {
-	addresses := slices.Clone(d.addresses[person])
+	addresses, hasContact := d.addresses[person]
+	if hasContact && addresses == nil { // it will be loaded without the addresses that it once had
+		for i := range row {
+			row[i].Address, row[i].Traits = 0, row[i].Traits&^tables.OnlyPerson
+		}
+		return row
+	}
+	addresses = slices.Clone(addresses)
 	stored, isOnlyAwaited := d.facts.Record(person), d.isOnlyAwaited(person)
 	for _, f := range stored {
 		if f.Address != 0 && (!stored.IsAwaiting() || f.Is(tables.Awaited) == isOnlyAwaited) {
