@@ -117,7 +117,11 @@ func (d *draft) keepOldVerdict(channel string, v *view, key int64, row tables.Ch
 					return true
 				}
 				// These last only while a contact has the address.
-				return c.IsDeclined() && (key < 0 || v == nil || v.definition.ConsentOfContact) || c.Stay != 0 && key > 0 && v == nil
+				if c.IsDeclined() {
+					// A person's decline only repeats their false consent, unless a merge has made that true since.
+					return v == nil || v.definition.ConsentOfContact || key < 0 && !v.byPerson[key].consents()
+				}
+				return c.Stay != 0 && key > 0 && v == nil
 			})
 			if len(standing) == 0 || len(d.verdict(channel, v, key, medium, ofContact)) > 0 {
 				continue
