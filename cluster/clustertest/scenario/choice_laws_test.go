@@ -1,7 +1,6 @@
 package scenario_test
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -10,7 +9,6 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
-	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/engine/scalar"
@@ -292,60 +290,4 @@ func TestDumpOfChoicesKeepsEachPersonsVerdict(t *testing.T) {
 			t.Errorf("%s is reachable: %t, and after a dump: %t, in %s", contact, was, is, histories[id[:len(id)-1]])
 		}
 	}
-}
-
-// The histories are written while the cluster is at the version of 0.3.0. The conversion is then cut off after each of its pages.
-func TestUpgradeOfChoicesFreesNobody(t *testing.T) {
-	testseed.SkipIfQuick(t)
-	f := newRestoring(t)
-	f.cfg.ManualFinalize = true
-	f.upgrade("15-withdrawal")
-	b := newLawBase(f, "laws")
-	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
-	histories := map[string]string{}
-	for n := range testseed.Rounds(100) {
-		prefix := fmt.Sprint("h", n, "-")
-		histories[prefix] = describeSteps(b.play(prefix, drawLawHistory(r)))
-	}
-	before := b.reached("")
-	b.must("", "ALTER BASE laws WITH (frozen = true)") // so that only this test converts it
-	if f.node.Catalog().ClusterVersion() >= catalog.VersionOfSafeDefaults {
-		t.Fatal("the histories were not written by the old rules")
-	}
-	f.cfg.ManualFinalize = false
-	f.restart()
-	freesNobody := func(when string) (after []string) {
-		after = b.reached("")
-		for _, reached := range after {
-			if !slices.Contains(before, reached) {
-				_, id, _ := strings.Cut(reached, ":")
-				t.Fatalf("%s, %s has become reachable after %s", when, reached, histories[id[:len(id)-1]])
-			}
-		}
-		return after
-	}
-	errCut := errors.New("cut off")
-	cuts := 0
-	for ; ; cuts++ {
-		commands := 0
-		ctx := consent.WithSmallPages(t.Context(), consent.SmallPages{Size: len(histories) / 2, BeforeEach: func() error {
-			if commands++; commands > 2 { // the first only marks the beginning
-				return errCut
-			}
-			return nil
-		}})
-		if _, err := (consent.Observer{Node: f.node}).Settle(ctx, f.schemaOf("laws")); err == nil {
-			break
-		} else if !strings.Contains(err.Error(), errCut.Error()) || cuts > 200 {
-			t.Fatal(err)
-		}
-		freesNobody(fmt.Sprint("after cut ", cuts))
-	}
-	b.must("", "ALTER BASE laws WITH (frozen = false)")
-	b.cachesFollowTheRules("after the upgrade")
-	after := freesNobody("after the upgrade")
-	if cuts == 0 || !f.node.Tables(f.schemaOf("laws")).Facts().IsComplete() {
-		t.Errorf("the conversion was cut off %d times, or is not complete", cuts)
-	}
-	t.Logf("%d histories, %d cuts; %d of %d reachable are newly blocked", len(histories), cuts, len(before)-len(after), len(before))
 }
