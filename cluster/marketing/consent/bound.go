@@ -55,11 +55,12 @@ type boundChannels struct {
 }
 
 func (r Record) bindAll() (*boundChannels, error) {
-	b := &boundChannels{sch: r.schema()}
-	var err error
-	if b.all, err = r.channelsIn(b.sch); err != nil {
+	sch := r.schema()
+	all, err := r.channelsIn(sch)
+	if err != nil {
 		return nil, err
 	}
+	b := &boundChannels{sch: sch, all: all}
 	var parts []any
 	for _, ch := range b.all {
 		parts = append(parts, ch.built.Definition)

@@ -165,12 +165,10 @@ func (w *contactsWrite) readAddresses(ctx context.Context, ch *channel, known *n
 	ctx = linearizable(ctx)
 	var err error
 	if known.stored == nil {
-		if known.stored, err = ch.read(ctx, w.newIDs); err != nil {
-			return err
-		}
+		known.stored, err = ch.read(ctx, w.newIDs)
 	}
-	if known.shared != nil || !ch.hasDeclines() {
-		return nil
+	if err != nil || known.shared != nil || !ch.hasDeclines() {
+		return err
 	}
 	keys := make([]int64, len(known.stored))
 	for i, r := range known.stored {
