@@ -28,6 +28,8 @@ const (
 type dump struct {
 	facts storedFacts
 	keys  []int64 // sorted
+	// decoded has the rows that were read for the key at hand. The rules read each of them many times.
+	decoded map[int64]tables.Facts
 	// holders has those of the persons who have a contact, by the Channel of the facts and by address.
 	holders   map[string]map[int64][]reach.Holder
 	addresses map[int64][]int64 // by person, on all channels; it has each person who has a contact
@@ -41,6 +43,7 @@ func (r Record) Dump(ctx context.Context, rows catalog.Tables) (iter.Seq2[string
 	if err := d.readContacts(ctx, r); err != nil {
 		return nil, err
 	}
+	d.decodeOnce()
 	return func(yield func(string, []string) bool) {
 		hasRows := false
 		for _, name := range slices.Sorted(slices.Values(tableNames(r.base))) {
@@ -69,6 +72,19 @@ func (r Record) Dump(ctx context.Context, rows catalog.Tables) (iter.Seq2[string
 			}
 		}
 	}, nil
+}
+
+func (d *dump) decodeOnce() {
+	stored := d.facts.Record
+	d.decoded = map[int64]tables.Facts{}
+	d.facts.Record = func(key int64) tables.Facts {
+		row, isDecoded := d.decoded[key]
+		if !isDecoded {
+			row = stored(key)
+			d.decoded[key] = row
+		}
+		return row
+	}
 }
 
 func dumpedText(key int64, row tables.Facts) string {
@@ -130,6 +146,7 @@ func (d *dump) isOnlyAwaited(person int64) bool {
 
 // row returns the facts of a key in the table of a channel. They do not name that channel, since their statement does.
 func (d *dump) row(channel string, key int64) []tables.Fact {
+	clear(d.decoded)
 	choicesOn := d.choicesAt
 	if key < 0 {
 		choicesOn = d.choicesOf
