@@ -19,6 +19,17 @@ func (w *world) hasLeft(p *person, address string, from, to time.Time) bool {
 	})
 }
 
+// knownAddresses returns the addresses in those reports of an account that Muster must have known for all of some time.
+func (w *world) knownAddresses(a *account, from, to time.Time) (addresses []string) {
+	for _, c := range w.choices {
+		writesAddress := c.address != "" && (c.way == asAttribute || c.way == byShop)
+		if writesAddress && c.account == a && w.knows(&c.fact, from, to) {
+			addresses = append(addresses, c.address)
+		}
+	}
+	return addresses
+}
+
 func (p *person) wasGuestAt(address string) bool {
 	return p.guest.record != nil && p.guest.record.address == address
 }

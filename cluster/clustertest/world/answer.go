@@ -84,10 +84,7 @@ func (ch *channel) withdrawsAnswer(r *choice) bool {
 func (ch *channel) answersFor(r *choice, address string, from, to time.Time) bool {
 	hasAddress := func(from, to time.Time) bool {
 		hasStayed := !r.person.hasMoved() || r.person.firstMove.After(to)
-		return hasStayed && slices.ContainsFunc(ch.choices, func(c *choice) bool {
-			isOfRecord := c.way == asAttribute || c.way == byShop
-			return isOfRecord && c.account == r.account && c.address == address && ch.knows(&c.fact, from, to)
-		})
+		return hasStayed && slices.Contains(ch.knownAddresses(r.account, from, to), address)
 	}
 	return ch.knows(&r.fact, from, to) && hasAddress(from, to) || ch.withdrawsAnswer(r) && hasAddress(r.firstSent(), r.firstAcknowledged())
 }

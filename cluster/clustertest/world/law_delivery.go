@@ -182,7 +182,8 @@ func (ch *channel) isReachable(d due) bool {
 	p := d.person
 	known := where(ch.ownChoices(), func(c *choice) bool { return c.person == p && ch.knows(&c.fact, d.from, d.to) })
 	hasAgreed := slices.ContainsFunc(known, func(c *choice) bool { return ch.isConsent(c) && c.account == p.main })
-	if !hasAgreed || p.main.erased.sentBy(d.to) || ch.sharesRefusedAddress(p, d.from, d.to) {
+	hasAddress := !ch.readsAnswers || ch.knownAddresses(p.main, d.from, d.to) != nil // an answer brings none
+	if !hasAgreed || !hasAddress || p.main.erased.sentBy(d.to) || ch.sharesRefusedAddress(p, d.from, d.to) {
 		return false
 	}
 	for _, r := range ch.refusalsBy(p, d.to) {
