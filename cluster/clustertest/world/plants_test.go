@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -18,55 +17,60 @@ var plantedAgainst = flag.String("plants", "", "plant faults, and demand that th
 type plant struct {
 	name string // also of the history in testdata/passing that catches it
 	law  int
-	// file is relative to the folder cluster. function is the beginning of a declaration there, after "func".
-	file, function, returns string
+	// folder is relative to the folder cluster. function is the beginning of a declaration there, after "func".
+	folder, function, returns string
 }
 
 var plants = []plant{
-	{"refusal-before-a-delayed-mail", lawOfRefusals, "live/trigger/handover.go", "(s *sender) whyBarred(", "0"},
-	{"merge-of-a-refusing-guest", lawOfRefusals, "marketing/merge/choices.go", "(m *merger) carryChoices(", "nil"},
-	{"opt-in-to-another-topic", lawOfRefusals, "catalog/reach/reach.go", "canLift(", "f.Lifts() && f.Time > refusal.Time"},
-	{"subscribe-to-one-of-two-channels", lawOfRefusals, "catalog/reach/reach.go", "(r *Rules) counts(", "!f.Is(tables.TakesBack)"},
-	{"answer-before-a-move", lawOfRefusals, "marketing/consent/follow.go", "(d *draft) followRows(", ""},
-	{"refusal-before-a-kill", lawOfRefusals, "marketing/consent/verdicts.go", "(d *draft) judge(", "nil"},
-	{"topic-left-on-one-channel", lawOfDelivery, "marketing/consent/channels.go", "(r Record) channelsOf(", "nil"},
-	{"answer-in-contact-scope", lawOfDelivery, "catalog/tables/scope.go", "InContactScope(", "refusals"},
-	{"refuser-moves-in-and-out", lawOfDelivery, "catalog/tables/fact_row.go", "(t *Table) HasRow(", "t.HasChoices(key)"},
-	{"housemate-of-a-refuser-moves-out", lawOfDelivery, "marketing/consent/report.go", "(r *Report) isForHolders(", "true"},
-	{"cancel-of-a-waiting-campaign", lawOfHolds, "marketing/campaign/runner_define.go", "(r Runner) stop(", `r.confirm(nil, "stopped")`},
-	{"old-export-after-an-erasure", lawOfIdentity, "marketing/identity/deletion.go", "(r Registry) leaveTombstones(", "nil"},
-	{"outdated-order-comes-again", lawOfOrders, "marketing/preset/shopify.go", "shopifyVersion(", `milliseconds(r.at("created_at").instant()), 0`},
-	{"purchase-after-several-mails", lawOfReports, "marketing/campaign/report/credit.go", "(r *reporter) purchases(", "reactions{events: r.roles.With(schema.RoleBought), arePurchases: true}"},
-	{"answer-before-a-restore", lawOfRestores, "marketing/consent/follow.go", "(d *draft) followRows(", ""},
-	{"pause-before-a-rollback", lawOfRestores, "node/internal/backups/protections_replay.go", "(pr *protector) keepStops(", "nil"},
+	{"refusal-before-a-delayed-mail", lawOfRefusals, "live/trigger", "(s *sender) whyBarred(", "0"},
+	{"merge-of-a-refusing-guest", lawOfRefusals, "marketing/merge", "(m *merger) carryChoices(", "nil"},
+	{"opt-in-to-another-topic", lawOfRefusals, "catalog/reach", "canLift(", "f.Lifts() && f.Time > refusal.Time"},
+	{"subscribe-to-one-of-two-channels", lawOfRefusals, "catalog/reach", "(r *Rules) counts(", "!f.Is(tables.TakesBack)"},
+	{"answer-before-a-move", lawOfRefusals, "marketing/consent", "(d *draft) followRows(", ""},
+	{"refusal-before-a-kill", lawOfRefusals, "marketing/consent", "(d *draft) judge(", "nil"},
+	{"topic-left-on-one-channel", lawOfDelivery, "marketing/consent", "(r Record) channelsOf(", "nil"},
+	{"answer-in-contact-scope", lawOfDelivery, "catalog/tables", "InContactScope(", "refusals"},
+	{"refuser-moves-in-and-out", lawOfDelivery, "catalog/tables", "(t *Table) HasRow(", "t.HasChoices(key)"},
+	{"housemate-of-a-refuser-moves-out", lawOfDelivery, "marketing/consent", "(r *Report) isForHolders(", "true"},
+	{"cancel-of-a-waiting-campaign", lawOfHolds, "marketing/campaign", "(r Runner) stop(", `r.confirm(nil, "stopped")`},
+	{"old-export-after-an-erasure", lawOfIdentity, "marketing/identity", "(r Registry) leaveTombstones(", "nil"},
+	{"outdated-order-comes-again", lawOfOrders, "marketing/preset", "shopifyVersion(", `milliseconds(r.at("created_at").instant()), 0`},
+	{"purchase-after-several-mails", lawOfReports, "marketing/campaign/report", "(r *reporter) purchases(", "reactions{events: r.roles.With(schema.RoleBought), arePurchases: true}"},
+	{"answer-before-a-restore", lawOfRestores, "marketing/consent", "(d *draft) followRows(", ""},
+	{"pause-before-a-rollback", lawOfRestores, "node/internal/backups", "(pr *protector) keepStops(", "nil"},
 }
 
 // plantVariable names the plant that is active, so that one build serves for all.
 const plantVariable = "MUSTER_WORLD_PLANT"
 
-func (p plant) path() string { return filepath.Join("..", "..", p.file) }
-
-func (p plant) insertInto(t *testing.T, source string) string {
-	before, rest, found := strings.Cut(source, "\nfunc "+p.function)
-	if !found {
-		t.Fatalf("%s has no func %s…) any more; plant %s in its successor", p.file, p.function, p.name)
+// path returns the source file that has the plant's function.
+func (p plant) path(t *testing.T) string {
+	paths, _ := filepath.Glob(filepath.Join("..", "..", p.folder, "*.go")) // the pattern is well formed
+	for _, path := range paths {
+		if strings.Contains(readFile(t, path), p.declaration()) {
+			return path
+		}
 	}
+	t.Fatalf("%s has no func %s…) any more; plant %s in its successor", p.folder, p.function, p.name)
+	return ""
+}
+
+func (p plant) declaration() string { return "\nfunc " + p.function }
+
+func (p plant) insertInto(source string) string {
+	before, rest, _ := strings.Cut(source, p.declaration())
 	signature, body, _ := strings.Cut(rest, " {")
 	fault := fmt.Sprintf("if plantos.Getenv(%q) == %q { return %s };", plantVariable, p.name, p.returns)
 	if !strings.Contains(before, "import plantos") {
 		before = strings.Replace(before, "\nimport ", "\nimport plantos \"os\"; import ", 1)
 	}
-	return before + "\nfunc " + p.function + signature + " {" + fault + body
+	return before + p.declaration() + signature + " {" + fault + body
 }
 
 // TestPlantsHaveTheirPlaces lets the gate notice a renamed function, without the cost of a second build.
 func TestPlantsHaveTheirPlaces(t *testing.T) {
 	for _, p := range plants {
-		source, err := os.ReadFile(p.path())
-		if err != nil {
-			t.Fatal(err)
-		}
-		p.insertInto(t, string(source))
+		t.Logf("%s is planted in %s", p.name, p.path(t))
 	}
 }
 
@@ -75,13 +79,10 @@ func buildWithPlants(t *testing.T) string {
 	folder := t.TempDir()
 	copies := map[string]string{}
 	for _, p := range plants {
-		original := p.path()
-		source, err := os.ReadFile(cmp.Or(copies[original], original))
-		if err != nil {
-			t.Fatal(err)
-		}
+		original := p.path(t)
+		source := readFile(t, cmp.Or(copies[original], original))
 		copies[original] = filepath.Join(folder, p.name+".go")
-		writeFile(t, copies[original], p.insertInto(t, string(source)))
+		writeFile(t, copies[original], p.insertInto(source))
 	}
 	overlay := filepath.Join(folder, "overlay.json")
 	writeJSON(t, overlay, map[string]any{"Replace": copies})

@@ -3,7 +3,6 @@ package world
 import (
 	"flag"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -70,11 +69,7 @@ func playCommitted(t *testing.T, nodes int) {
 
 func readHistory(t *testing.T, path string) History {
 	t.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	h, err := ParseHistory(string(text))
+	h, err := ParseHistory(readFile(t, path))
 	if err != nil {
 		t.Fatalf("%s: %v", path, err)
 	}
