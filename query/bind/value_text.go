@@ -28,6 +28,8 @@ func (b *binder) sqlText(o operand) (plan.Expr, error) {
 	switch kind := o.E.Type().Kind; {
 	case kind == schema.KindTimestamp, kind == schema.KindFloat:
 		return b.postgresText(o)
+	case kind == schema.KindDecimal && ast.CallOf(ast.Bare(o.X), "round") != nil: // which leaves a value that has fewer decimals as it is
+		return b.asText(withAllDecimals(o.E)), nil
 	case kind == schema.KindDuration && b.refusesAmbiguity():
 		what := phrase.Expr(ast.Bare(o.X))
 		return nil, diag.New(diag.Invalid, o.X.Span(), "Muster writes a duration as 90m, and other databases as 01:30:00").

@@ -151,14 +151,16 @@ func TestOnlyAccidentsExcuseADifferenceFromDuckDBAndPostgreSQL(t *testing.T) {
 	}
 }
 
-func TestRoundedNumericOfAFloatIsExact(t *testing.T) {
+func TestRoundedNumbersHaveTheirDecimals(t *testing.T) {
 	ours := inMustersDialect(t, recordedZone, recordedSeed)
-	execAll(t, ours, "INSERT INTO contacts (id, score) VALUES ('x', 10.6)")
+	execAll(t, ours, "INSERT INTO contacts (id, score, ltv) VALUES ('x', 10.6, 0.05)")
 	for value, want := range map[string]string{
-		"trunc(round(score::numeric, 1) % 3 * 10)": "~16",
-		"round(score::numeric, 1) * 3 = 31.8":      "t",
-		"round(score::numeric, 2)":                 "~10.60",
-		"round(score::numeric * 1, 1) * 3":         "~31.799999999999997", // a definition of data format 18
+		"trunc(round(score::numeric, 1) % 3 * 10)":  "~16",
+		"round(score::numeric, 1) * 3 = 31.8":       "t",
+		"round(score::numeric, 2)":                  "~10.60",
+		"round(greatest(ltv, 0.1), 2)::text":        `"0.10"`,
+		"concat(round(greatest(ltv, 0.1), 2), '!')": `"0.10!"`,
+		"round(score::numeric * 1, 1) * 3":          "~31.799999999999997", // a definition of data format 18
 	} {
 		if got, err := valuesOf(ours, "SELECT "+value+" FROM contacts WHERE id = 'x'"); got != rowsMark+" | "+want {
 			t.Errorf("%s: got %s %v, want %s", value, got, err, want)
