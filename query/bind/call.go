@@ -123,9 +123,9 @@ func (b *binder) musterCall(x *ast.Call, args []operand) (plan.Expr, error) {
 	}
 	if f.Fn == plan.FnDateTrunc {
 		if c, ok := plan.AsConst(args[1].E); ok && !c.Value.Null() {
-			return b.markTruncated(b.truncated(args[0].E.(*plan.Const).Value.S, c)), nil
+			return b.markTruncated(b.truncated(args[0].E.(*plan.Const).Value.S, c), args[1].E), nil
 		}
-		return b.markTruncated(callOf(f.Fn, t, expressionsOf(args)...)), nil
+		return b.markTruncated(callOf(f.Fn, t, expressionsOf(args)...), args[1].E), nil
 	}
 	out := &plan.Call{Fn: f.Fn, T: t}
 	for _, a := range args {

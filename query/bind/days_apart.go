@@ -55,9 +55,13 @@ func (b *binder) markInterval(duration plan.Expr, hasDays bool) {
 	b.noteType(duration, t)
 }
 
-// markTruncated gives the new node of a date_trunc its type, and returns it.
-func (b *binder) markTruncated(e plan.Expr) plan.Expr {
-	if e.Type().Kind == schema.KindDate {
+// markTruncated gives the new node of a date_trunc its type, and returns it. A value that has no zone in other databases gets none.
+func (b *binder) markTruncated(e, from plan.Expr) plan.Expr {
+	switch {
+	case e.Type().Kind != schema.KindDate:
+	case b.sqlType(from) == midnightDay:
+		b.noteType(e, midnightDay)
+	default:
 		b.noteType(e, truncatedDay)
 	}
 	return e

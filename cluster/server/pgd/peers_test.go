@@ -274,3 +274,12 @@ func isNear(a, b string, margin float64) bool {
 	y, errY := strconv.ParseFloat(strings.Trim(b, "~ms"), 64)
 	return errX == nil && errY == nil && math.Abs(x-y) <= max(margin, 1e-12*math.Abs(y))
 }
+
+func TestTruncatedDatePlusIntervalHasNoZone(t *testing.T) {
+	const text = "SELECT date_trunc('quarter', DATE '2024-02-29' + INTERVAL '1 month') UNION ALL " +
+		"SELECT TIMESTAMPTZ '2025-07-01 00:00+00' AT TIME ZONE 'UTC' ORDER BY 1"
+	const want = rowsMark + " | @2024-01-01T00:00:00 | @2025-07-01T00:00:00"
+	if got, err := valuesOf(inMustersDialect(t, recordedZone, recordedSeed), text); got != want {
+		t.Errorf("got %s %v, want %s", got, err, want)
+	}
+}
