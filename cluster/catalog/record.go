@@ -4,7 +4,6 @@ import (
 	"maps"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -14,7 +13,7 @@ import (
 // OpChangeRecord stores facts together with what they change in the caches. A frozen base takes it too.
 const OpChangeRecord Op = "change_record"
 
-// RecordChange has the bytes of tables.Change, with rows for tables.Table.Replace.
+// RecordChange has the bytes of tables.EncodeRecordRows.
 type RecordChange struct {
 	// Version is that of the table of facts from which it was computed.
 	Version uint64 `json:"version"`
@@ -49,13 +48,11 @@ func (c *Catalog) changeRecord(index uint64, in *Command) (Result, error) {
 		if i := tableAt(sch, change.ID); i < 0 || !sch.Tables[i].Refusals {
 			return Result{}, NoTable()
 		}
-		rows, err := tables.Decode(change.Rows)
+		replaced, err := all[change.ID].Replace(change.Rows, index)
 		if err != nil {
-			return Result{}, diag.New(diag.Internal, diag.Span{}, "%v", err)
-		}
-		if all[change.ID], err = all[change.ID].Replace(rows, index); err != nil {
 			return Result{}, misfit(err)
 		}
+		all[change.ID] = replaced
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

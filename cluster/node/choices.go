@@ -67,7 +67,7 @@ func (h host) FollowRestore(ctx context.Context, restored *schema.Schema, how Re
 	if facts.Progress() == "" {
 		return nil, nil
 	}
-	forget := &catalog.RecordChange{Version: facts.Version(), Removals: (&tables.Change{Rows: []tables.Row{tables.ProgressRow("{}")}}).Encode()}
+	forget := &catalog.RecordChange{Version: facts.Version(), Removals: tables.EncodeRecordRows([]tables.RecordRow{tables.ProgressRow("{}")})}
 	_, err := h.n.proposeCatalog(ctx, &catalogCommand{Op: catalog.OpChangeRecord, Base: restored.Base, Record: forget})
 	return nil, err
 }

@@ -139,6 +139,13 @@ func (r *reader) fail(format string, args ...any) {
 	r.at = len(r.b)
 }
 
+// end fails unless all bytes are read.
+func (r *reader) end() {
+	if r.at < len(r.b) {
+		r.fail("%d bytes too many", len(r.b)-r.at)
+	}
+}
+
 func (r *reader) uvarint() uint64 {
 	v, shift := uint64(0), 0
 	for i := r.at; i < len(r.b) && shift < 64; i++ {

@@ -165,9 +165,7 @@ func Decode(b []byte) (*Change, error) {
 			c.Rows[len(c.Rows)-1].Read = read.Cells
 		}
 	}
-	if rd.err == nil && rd.at < len(rd.b) {
-		rd.fail("%d bytes too many", len(rd.b)-rd.at)
-	}
+	rd.end()
 	return c, rd.err
 }
 
@@ -217,67 +215,58 @@ func (e TooLongError) Error() string {
 // a TooManyError, a TooLongError or says that the change does not fit the table, nothing is done.
 func (t *Table) Apply(c *Change, version uint64) (*Table, Done, error) {
 	before := t.rows().rebased()
-	e := before.Edit()
 	var done Done
-	var stale []byte
-	for i := range c.Rows {
-		if c.Checked && t.isStale(&e.rows, &c.Rows[i]) {
-			stale = strconv.AppendQuote(stale, c.Rows[i].Key)
-			continue
+	var stale []int
+	rows, err := before.changed(c.Rows, schema.MaxTableRows, func(i int, was row) (row, error) {
+		if c.Checked && t.isStale(was, &c.Rows[i]) {
+			stale = append(stale, i)
+			return was, nil
 		}
-		if err := t.apply(e, c, &c.Rows[i], &done); err != nil {
-			return nil, Done{}, err
-		}
-		if e.rows.n > schema.MaxTableRows {
-			return nil, Done{}, TooManyError{}
-		}
+		return t.apply(&c.Rows[i], c.Delete, was, &done)
+	})
+	if err != nil {
+		return nil, Done{}, err
 	}
-	done.Stale = KeyList(stale)
-	next := t.withRows(e.Done(), version)
+	slices.Sort(stale)
+	var keys []byte
+	for _, i := range stale {
+		keys = strconv.AppendQuote(keys, c.Rows[i].Key)
+	}
+	done.Stale = KeyList(keys)
+	next := t.withRows(rows, version)
 	next.settleAfter(before)
 	return next, done, nil
 }
 
-func (t *Table) apply(e *Edit, c *Change, r *Row, done *Done) error {
+// apply returns what a row of a change makes of the stored one. An empty row is none.
+func (t *Table) apply(r *Row, deletes bool, was row, done *Done) (row, error) {
 	if err := checkText(r.Key, MaxKeyBytes); err != nil {
-		return fmt.Errorf("a key: %w", err)
+		return "", fmt.Errorf("a key: %w", err)
 	}
-	if c.Delete {
-		if e.remove(r.Key) {
-			done.Deleted++
-		} else {
-			done.Missing++
-		}
-		return nil
-	}
-	if r.If != change.Always {
-		switch exists := e.rows.get(r.Key).exists(); {
-		case r.If == change.MustExist && !exists:
-			done.Missing++
-			return nil
-		case r.If == change.MustBeNew && exists:
-			done.Skipped++
-			return nil
-		}
-	}
-	stored, err := t.merged(&e.rows, r)
-	if err != nil {
-		return err
-	}
-	if !e.put(stored) {
+	switch exists := was != ""; {
+	case !exists && (deletes || r.If == change.MustExist):
+		done.Missing++
+		return "", nil
+	case deletes:
+		done.Deleted++
+		return "", nil
+	case exists && r.If == change.MustBeNew:
+		done.Skipped++
+		return was, nil
+	case exists:
 		done.Updated++
-		return nil
+	default:
+		done.Created++
 	}
-	done.Created++
-	return nil
+	return t.merged(was, r)
 }
 
 // merged returns a row as it is after its change.
-func (t *Table) merged(now *Rows, r *Row) (row, error) {
+func (t *Table) merged(was row, r *Row) (row, error) {
 	var room [8]schema.Value
 	cells := slices.Grow(room[:0], len(t.types))[:len(t.types)]
-	if len(r.Cells) < len(t.types) || r.If == change.MustExist {
-		now.readCells(now.get(r.Key), cells)
+	if was != "" && (len(r.Cells) < len(t.types) || r.If == change.MustExist) {
+		was.readCells(cells, t.types)
 	}
 	for i := range r.Cells {
 		c := &r.Cells[i]

@@ -166,15 +166,20 @@ func RetractionRow(key int64, refusal Choice) Row {
 }
 
 func refusalRow(key int64, refused bool, text string, time int64) Row {
+	cells := refusalCells(refused, text, time)
+	return Row{Key: strconv.FormatInt(key, 10), Cells: cells[:]}
+}
+
+func refusalCells(refused bool, text string, time int64) [3]Cell {
 	stands := schema.Value{Kind: schema.KindBool}
 	if refused {
 		stands.I = 1
 	}
-	return Row{Key: strconv.FormatInt(key, 10), Cells: []Cell{
+	return [...]Cell{
 		{Column: schema.RefusedColumn, Value: stands},
 		{Column: schema.RefusalReasonColumn, Value: schema.Value{Kind: schema.KindText, S: text}},
 		{Column: schema.RefusalTimeColumn, Value: schema.Value{Kind: schema.KindTimestamp, I: time}},
-	}}
+	}
 }
 
 // storedChoices is a row as it was read.

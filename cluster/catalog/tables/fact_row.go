@@ -1,12 +1,10 @@
 package tables
 
 import (
-	"cmp"
 	"encoding/base64"
 	"errors"
 	"iter"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -118,23 +116,20 @@ func decodeFacts(key int64, encoded string) (fs Facts, _ error) {
 	return fs, nil
 }
 
-// Row returns the row of a key with these facts. Without any, it removes that row.
-func (fs Facts) Row(key int64) Row {
+// RecordRow returns the row of a key with these facts. Without any, it removes that row.
+func (fs Facts) RecordRow(key int64) RecordRow {
 	if len(fs) == 0 {
-		return RemovalRow(key)
+		return RecordRow{Key: key}
 	}
 	var room, text [256]byte
-	return refusalRow(key, false, string(base64.RawURLEncoding.AppendEncode(append(text[:0], factsMark...), fs.appendEncoded(room[:0], key))), 0)
+	return RecordRow{key, string(base64.RawURLEncoding.AppendEncode(append(text[:0], factsMark...), fs.appendEncoded(room[:0], key)))}
 }
 
-// RemovalRow returns the row by which Replace removes that of a key.
-func RemovalRow(key int64) Row { return refusalRow(key, false, "", 0) }
-
-// IsRemovalRow says whether a row is one of RemovalRow.
-func IsRemovalRow(r Row) bool { return r.text() == "" }
+// Row is RecordRow for ApplyWords.
+func (fs Facts) Row(key int64) Row { return refusalRow(key, false, fs.RecordRow(key).text, 0) }
 
 // ProgressRow returns the row that Progress reads.
-func ProgressRow(text string) Row { return refusalRow(progressKey, false, progressMark+text, 0) }
+func ProgressRow(text string) RecordRow { return RecordRow{progressKey, progressMark + text} }
 
 func (r *Row) text() string { return r.Cells[schema.RefusalReasonColumn].Value.S }
 
@@ -149,16 +144,11 @@ func (r *Row) Facts() (key int64, _ Facts, _ error) {
 	return key, fs, err
 }
 
-func (r *Rows) textOf(key int64) string {
-	if r.n == 0 {
-		return ""
-	}
-	var room [20]byte
-	return r.cell(r.get(string(strconv.AppendInt(room[:0], key, 10))), schema.RefusalReasonColumn).S
-}
+func (r *Rows) textOf(key int64) string { return r.cell(r.ofKey(key), schema.RefusalReasonColumn).S }
 
-func factsIn(rows *Rows, key int64) Facts {
-	encoded, hasFacts := strings.CutPrefix(rows.textOf(key), factsMark)
+// factsIn reads the text of a row.
+func factsIn(key int64, text string) Facts {
+	encoded, hasFacts := strings.CutPrefix(text, factsMark)
 	if !hasFacts {
 		return nil
 	}
@@ -167,7 +157,7 @@ func factsIn(rows *Rows, key int64) Facts {
 }
 
 // Facts returns those about an address or a person.
-func (t *Table) Facts(key int64) Facts { return factsIn(t.rows(), key) }
+func (t *Table) Facts(key int64) Facts { return factsIn(key, t.rows().textOf(key)) }
 
 // Progress returns the text of the last ProgressRow, or "".
 func (t *Table) Progress() string {
@@ -188,43 +178,21 @@ func (t *Table) RowKeys() iter.Seq[int64] {
 	}
 }
 
-// HasRow says whether a table of facts or refusals is as Replace would leave it with a row.
-func (t *Table) HasRow(key int64, r *Row) bool { return t.rows().textOf(key) == r.text() }
-
-// Replace is Apply for the writer of the record, whose rows are whole.
-func (t *Table) Replace(c *Change, version uint64) (*Table, error) {
-	e := t.rows().Edit()
-	var done Done
-	for i := range c.Rows {
-		r := &c.Rows[i]
-		if len(r.Cells) != len(t.types) {
-			return nil, errors.New("a row of refusals must have all its columns")
-		}
-		if err := t.apply(e, &Change{Delete: r.text() == ""}, r, &done); err != nil {
-			return nil, err
-		}
-	}
-	if e.rows.n > schema.MaxRefusalRows {
-		return nil, TooManyError{}
-	}
-	return t.withRows(e.Done(), version), nil
-}
-
 // addFacts is the union of a row with the stored one.
-func (t *Table) addFacts(e *Edit, r *Row, done *Done) error {
+func (t *Table) addFacts(r *Row, was row, done *Done) (row, error) {
 	key, added, err := r.Facts()
 	if err != nil {
-		return err
+		return "", err
 	}
-	fs, isChanged := factsIn(&e.rows, key), false
+	fs, isChanged := factsIn(key, t.rows().cell(entry{changed: was}, schema.RefusalReasonColumn).S), false
 	for _, f := range added {
 		next, changes := fs.With(key, f)
 		fs, isChanged = next, isChanged || changes
 	}
 	if !isChanged {
-		return nil
+		return was, nil
 	}
-	return t.apply(e, &Change{Delete: len(fs) == 0}, new(fs.Row(key)), done)
+	return t.apply(new(fs.Row(key)), len(fs) == 0, was, done)
 }
 
 // WithoutData returns some rows without the facts that a restore undoes, and the yeses among these.
@@ -245,22 +213,4 @@ func WithoutData(rows []Row) (kept []Row, yeses Facts, _ error) {
 		}
 	}
 	return kept, yeses, nil
-}
-
-// InStoredOrder sorts some rows so that Replace walks the table once. Of rows with one key, the last stays the last.
-func InStoredOrder(rows []Row) []Row {
-	type place struct {
-		hash uint64
-		at   int
-	}
-	places := make([]place, len(rows))
-	for i := range rows {
-		places[i] = place{Hash(rows[i].Key), i}
-	}
-	slices.SortFunc(places, func(a, b place) int { return cmp.Or(cmp.Compare(a.hash, b.hash), a.at-b.at) })
-	sorted := make([]Row, len(rows))
-	for i, p := range places {
-		sorted[i] = rows[p.at]
-	}
-	return sorted
 }

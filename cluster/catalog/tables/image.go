@@ -97,8 +97,6 @@ func (t *Table) check(r row) error {
 			rd.fail("column %d: %v", i, err)
 		}
 	}
-	if rd.err == nil && rd.at < len(rd.b) {
-		rd.fail("%d bytes too many", len(rd.b)-rd.at)
-	}
+	rd.end()
 	return rd.err
 }

@@ -29,15 +29,15 @@ func (r *Rows) eachDifference(older *Rows, f func(was, is row)) {
 }
 
 // eachUnsharedKey calls f once with each key whose row differs between two overlays.
-func eachUnsharedKey(older, newer *node, f func(key string)) {
-	var walk func(old, now *node)
-	walk = func(old, now *node) {
+func eachUnsharedKey(older, newer node, f func(key string)) {
+	var walk func(old, now node)
+	walk = func(old, now node) {
 		if old == now {
 			return
 		}
-		if old != nil && now != nil && old.kids != nil && now.kids != nil {
-			for i := range now.kids.at {
-				walk(old.kids.at[i], now.kids.at[i])
+		if old.kids != nil && now.kids != nil {
+			for i := range now.kids {
+				walk(old.kids[i], now.kids[i])
 			}
 			return
 		}

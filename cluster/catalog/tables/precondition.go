@@ -21,13 +21,12 @@ func (r *Row) appendPrecondition(b []byte) []byte {
 }
 
 // isStale says whether a row of a change is not as its writer has read it.
-func (t *Table) isStale(now *Rows, r *Row) bool {
-	stored := now.get(r.Key)
-	if r.If == change.MustBeNew || !stored.exists() {
-		return stored.exists() == (r.If == change.MustBeNew)
+func (t *Table) isStale(stored row, r *Row) bool {
+	if exists := stored != ""; r.If == change.MustBeNew || !exists {
+		return exists == (r.If == change.MustBeNew)
 	}
 	cells := make([]schema.Value, len(t.types))
-	now.readCells(stored, cells)
+	stored.readCells(cells, t.types)
 	return slices.ContainsFunc(r.Read, func(c Cell) bool { return c.Column >= len(cells) || !c.Edit.Expects(cells[c.Column], c.Value) })
 }
 

@@ -1,7 +1,6 @@
 package tables
 
 import (
-	"errors"
 	"iter"
 	"math/bits"
 	"slices"
@@ -15,16 +14,22 @@ import (
 // Reading and changing a table of refusals. Its keys are those of scalar.Recipient. Its changes never settle it, because patches
 // are found by what two overlays share.
 
-func choicesIn(rows *Rows, key int64) storedChoices {
-	if rows.n == 0 {
-		return storedChoices{Choices: Choices{OfPerson: key < 0}}
+// ofKey returns the row of an address or a person.
+func (r *Rows) ofKey(key int64) entry {
+	if r.n == 0 {
+		return entry{}
 	}
 	var room [20]byte
-	r := rows.get(string(strconv.AppendInt(room[:0], key, 10)))
-	if !r.exists() {
+	return r.get(string(strconv.AppendInt(room[:0], key, 10)))
+}
+
+func choicesIn(rows *Rows, key int64) storedChoices { return rows.choicesOf(key, rows.ofKey(key)) }
+
+func (r *Rows) choicesOf(key int64, e entry) storedChoices {
+	if !e.exists() {
 		return storedChoices{Choices: Choices{OfPerson: key < 0}}
 	}
-	return readChoices(key, func(column int) schema.Value { return rows.cell(r, column) })
+	return readChoices(key, func(column int) schema.Value { return r.cell(e, column) })
 }
 
 func keyOfRefusals(key string) int64 {
@@ -36,10 +41,7 @@ func keyOfRefusals(key string) int64 {
 func (t *Table) Choices(key int64) Choices { return choicesIn(t.rows(), key).Choices }
 
 // HasChoices says whether an address or a person has a row.
-func (t *Table) HasChoices(key int64) bool {
-	var room [20]byte
-	return t.rows().get(string(strconv.AppendInt(room[:0], key, 10))).exists()
-}
+func (t *Table) HasChoices(key int64) bool { return t.rows().ofKey(key).exists() }
 
 // KeyTest returns a test of whether the table has a row, for about so many keys. If it has fewer rows than that, a filter of their keys
 // saves most searches.
@@ -104,47 +106,44 @@ func (t *Table) recipientValue(r scalar.Recipient, column int) (v schema.Value) 
 
 // ApplyWords is Apply for a table of refusals. It adds the choices of each row to the stored ones.
 func (t *Table) ApplyWords(c *Change, version uint64) (*Table, Done, error) {
-	e := t.rows().Edit()
 	var done Done
-	for i := range c.Rows {
-		if c.Delete || len(c.Rows[i].Cells) != len(t.types) {
-			return nil, Done{}, errors.New("a row of refusals must have all its columns")
+	rows, err := t.rows().changed(c.Rows, schema.MaxRefusalRows, func(i int, was row) (row, error) {
+		r := &c.Rows[i]
+		switch {
+		case c.Delete || len(r.Cells) != len(t.types):
+			return "", errPartialRefusal
+		case strings.HasPrefix(r.text(), factsMark):
+			return t.addFacts(r, was, &done)
 		}
-		add := t.addChoices
-		if strings.HasPrefix(c.Rows[i].text(), factsMark) {
-			add = t.addFacts
-		}
-		if err := add(e, &c.Rows[i], &done); err != nil {
-			return nil, Done{}, err
-		}
-		if e.rows.n > schema.MaxRefusalRows {
-			return nil, Done{}, TooManyError{}
-		}
-	}
-	if done == (Done{}) { // the version stays, and with it all that was computed from the table
+		return t.addChoices(r, was, &done)
+	})
+	switch {
+	case err != nil:
+		return nil, Done{}, err
+	case done == Done{}: // the version stays, and with it all that was computed from the table
 		return t, done, nil
 	}
-	return t.withRows(e.Done(), version), done, nil
+	return t.withRows(rows, version), done, nil
 }
 
-func (t *Table) addChoices(e *Edit, r *Row, done *Done) error {
+func (t *Table) addChoices(r *Row, was row, done *Done) (row, error) {
 	key := keyOfRefusals(r.Key)
 	added := readChoices(key, func(column int) schema.Value { return r.Cells[column].Value })
-	old := choicesIn(&e.rows, key)
+	old := t.rows().choicesOf(key, entry{changed: was})
 	// Between plain rows the latest choice wins, as it does on the nodes of an older release.
 	if added.isPlain && (old.isPlain || old.All == nil) {
 		if old.isPlain && !isLaterWord(added.All[0], old.All[0]) {
-			return nil
+			return was, nil
 		}
-		return t.apply(e, &Change{}, r, done)
+		return t.apply(r, false, was, done)
 	}
 	switch joined := old.With(slices.Concat(added.TakenBack, added.All)...); {
 	case !old.isPlain && slices.Equal(joined.Stored(), old.Stored()):
-		return nil
+		return was, nil
 	case len(joined.Stored()) == 0:
-		return t.apply(e, &Change{Delete: true}, r, done)
+		return t.apply(r, true, was, done)
 	default:
-		return t.apply(e, &Change{}, new(joined.Row(key)), done)
+		return t.apply(new(joined.Row(key)), false, was, done)
 	}
 }
 

@@ -9,14 +9,13 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/engine/exec/lookup"
-	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // Rows is one state of a table's rows: settled columns, and an overlay with the rows that have changed since. It never changes.
 type Rows struct {
 	base *base
-	root *node // of the overlay, which has a tombstone for each settled row that is deleted
+	root node // of the overlay, which has a tombstone for each settled row that is deleted
 
 	n        int
 	integers int   // rows whose key is a plan.IntegerKey
@@ -49,7 +48,7 @@ func (e entry) exists() bool { return e != entry{} }
 
 // entryOf returns what a row of the overlay stands for.
 func entryOf(changed row) entry {
-	if changed.isTombstone() {
+	if changed == "" || changed.isTombstone() {
 		return entry{}
 	}
 	return entry{changed: changed}
@@ -201,60 +200,4 @@ func (s *settledKeys) search(settled []uint32, changed row) (before int, found b
 	}
 	before, found = slices.BinarySearchFunc(settled[end/2:min(end, len(settled))], hash, compare)
 	return end/2 + before, found
-}
-
-// Edit makes a new state of some: what it began from stays as it is. It ends with Done and is not used again.
-type Edit struct {
-	rows Rows
-}
-
-// Edit begins a new state.
-func (r *Rows) Edit() *Edit { return &Edit{rows: *r} }
-
-// Done returns the new state and ends the edit. The kids that it made name it for as long as they live, so it keeps
-// nothing: it would hold the whole state in memory with them.
-func (e *Edit) Done() *Rows {
-	done := e.rows
-	e.rows = Rows{}
-	done.forgetOutdatedProjection()
-	return &done
-}
-
-// put stores a row in the place of the one with its key and says whether there was none.
-func (e *Edit) put(r row) (fresh bool) { return !e.replace(r.key(), r) }
-
-// remove takes the row with a key out and says whether there was one.
-func (e *Edit) remove(key string) (found bool) { return e.replace(key, "") }
-
-// replace gives a key a row, or none if that is empty. It says whether the key had one.
-func (e *Edit) replace(key string, is row) (found bool) {
-	r := &e.rows
-	overlaid, settled := r.root.get(key), r.base.find(key)
-	was := r.encoded(settled)
-	if overlaid != "" {
-		was = entryOf(overlaid).changed
-	}
-	if was == is {
-		return was != ""
-	}
-	r.changes++
-	r.bytes += is.size() - was.size()
-	r.n += is.count() - was.count()
-	if _, ok := plan.IntegerKey(key); ok {
-		r.integers += is.count() - was.count()
-	} else if plan.IsDecimalKey(key) {
-		r.decimals += is.count() - was.count()
-	}
-
-	if is == "" && settled.exists() {
-		is = newTombstone(key)
-	}
-	r.overlayBytes += is.size() - overlaid.size()
-	r.overlayRows += is.count() - overlaid.count()
-	if is == "" {
-		r.root, _ = e.removeIn(r.root, 64-fanBits, Hash(key), key)
-	} else {
-		r.root, _ = e.putIn(r.root, 64-fanBits, Hash(key), is)
-	}
-	return was != ""
 }

@@ -27,7 +27,7 @@ func (t *Table) Settle(memory *lookup.Budget) *lookup.Columns {
 		t.stored.Store(r)
 		return r.project(memory)
 	}
-	if r.root != nil || r.base.columns == nil {
+	if r.overlayRows > 0 || r.base.columns == nil {
 		s := &settlement{r, r.merged(memory)}
 		if s.columns == nil {
 			return nil

@@ -17,8 +17,7 @@ import (
 // shared, never what the table contains.
 
 // changedTo returns the state that an edit of t has made, which is t itself if it differs in nothing.
-func (t *Table) changedTo(e *Edit, before *Rows, version uint64) *Table {
-	rows := e.Done()
+func (t *Table) changedTo(rows, before *Rows, version uint64) *Table {
 	if rows.changes == before.changes && version == t.version {
 		return t
 	}
@@ -33,7 +32,7 @@ func (t *Table) SharingWith(similar *Table) *Table {
 	before := similar.rows()
 	e := before.Edit()
 	t.rows().eachDifference(before, func(was, is row) { e.replace(max(was, is).key(), is) })
-	return similar.changedTo(e, before, t.version)
+	return similar.changedTo(e.Done(), before, t.version)
 }
 
 // ReadSharing is Read followed by SharingWith, but it never holds a second copy of the rows that similar has.
@@ -129,10 +128,11 @@ func (b *sharingBuilder) finish(version uint64) (*Table, error) {
 	for ; b.own.exists(); b.advance() {
 		b.edit.remove(b.before.key(b.own))
 	}
-	if b.edit.rows.n != b.added {
+	rows := b.edit.Done()
+	if rows.n != b.added {
 		return nil, fmt.Errorf("%w: a row is there twice", errBytes)
 	}
-	return b.origin.changedTo(b.edit, b.before, version), nil
+	return b.origin.changedTo(rows, b.before, version), nil
 }
 
 // compareKeys is the order of Rows.all.

@@ -194,25 +194,28 @@ func TestModel(t *testing.T) {
 // TestEqualHashes keeps rows apart whose keys have one hash, more of them than a leaf holds.
 func TestEqualHashes(t *testing.T) {
 	const hash = 0xABCDEF
-	e := &Edit{}
+	var targets []target
 	for i := range 3 * leafRows {
-		var fresh bool
-		e.rows.root, fresh = e.putIn(e.rows.root, 64-fanBits, hash, newRow(fmt.Sprint(i%(2*leafRows)), nil))
-		if fresh != (i < 2*leafRows) {
-			t.Fatalf("row %d: fresh is %v", i, fresh)
-		}
+		targets = append(targets, target{hash, fmt.Sprint(i % (2 * leafRows)), i})
 	}
+	root := node{}.merged(targets, func(at *target, was row) row {
+		if fresh := was == ""; fresh != (at.place < 2*leafRows) {
+			t.Fatalf("row %d: fresh is %v", at.place, fresh)
+		}
+		return newRow(at.key, nil)
+	})
 	for i := range 2 * leafRows {
-		l := e.rows.root.leafOf(hash)
-		if _, ok := l.find(hash, fmt.Sprint(i)); !ok {
+		if _, ok := root.leafOf(hash).find(hash, fmt.Sprint(i)); !ok {
 			t.Fatalf("row %d is lost", i)
 		}
-		var found bool
-		if e.rows.root, found = e.removeIn(e.rows.root, 64-fanBits, hash, fmt.Sprint(i)); !found {
-			t.Fatalf("row %d cannot be removed", i)
-		}
+		root = root.merged([]target{{hash, fmt.Sprint(i), 0}}, func(_ *target, was row) row {
+			if was == "" {
+				t.Fatalf("row %d cannot be removed", i)
+			}
+			return ""
+		})
 	}
-	if e.rows.root != nil {
+	if root != (node{}) {
 		t.Error("an empty table holds nodes")
 	}
 }

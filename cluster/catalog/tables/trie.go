@@ -1,90 +1,148 @@
 package tables
 
 import (
+	"cmp"
+	"encoding/binary"
 	"slices"
 	"strings"
 )
 
-// The overlay is a persistent trie over the xxh3_64 hashes of the keys, four bits a level from the top, whose leaves hold up to leafRows
-// rows as one text. Changing a row copies one leaf and the way to it: about a kilobyte, however many rows there are.
+// The overlay is a persistent trie over the xxh3_64 hashes of the keys, four bits a level from the top. A change sorts its keys and is
+// merged into the trie in one walk, which copies each leaf that it alters, and the way to it, once. For a single row that is about two
+// kilobytes, however many rows there are.
 
 const (
 	fanBits  = 4
 	leafRows = 32
+	topShift = 64 - fanBits
 )
 
-// node is a leaf, or inner if kids is not nil. A nil node is empty.
+// node is a leaf, or inner if kids is not nil. The zero value is empty.
 type node struct {
 	leaf leaf
 	kids *kids
 }
 
-type kids struct {
-	owner *Edit // that made them, until it is done: it changes them in place
-	at    [1 << fanBits]*node
+type kids [1 << fanBits]node
+
+func slotOf(hash uint64, shift int) int { return int(hash >> shift & (1<<fanBits - 1)) }
+
+// leaf is up to leafRows rows in the order of their hashes, then keys; more only if their hashes are equal. It begins with an entry for
+// each row: the hash (u64) and where the row begins (u32). As one text, it costs a single allocation that the collector need not scan.
+type leaf string
+
+const leafEntryBytes = 12
+
+type hashedRow struct {
+	hash uint64
+	row  row
 }
 
-// leaf is rows in the order of their hashes, then keys.
-type leaf struct {
-	hashes []uint64
-	ends   []uint32 // of the rows in data
-	data   string
+func newLeaf(rows []hashedRow) leaf {
+	size := len(rows) * leafEntryBytes
+	start := size
+	for _, r := range rows {
+		size += len(r.row)
+	}
+	var b strings.Builder
+	b.Grow(size)
+	var entry [leafEntryBytes]byte
+	for _, r := range rows {
+		binary.LittleEndian.PutUint64(entry[:], r.hash)
+		binary.LittleEndian.PutUint32(entry[8:], uint32(start))
+		b.Write(entry[:])
+		start += len(r.row)
+	}
+	for _, r := range rows {
+		b.WriteString(string(r.row))
+	}
+	return leaf(b.String())
+}
+
+func (l leaf) len() int {
+	if l == "" {
+		return 0
+	}
+	return l.start(0) / leafEntryBytes
+}
+
+func (l leaf) hash(i int) uint64 {
+	return binary.LittleEndian.Uint64([]byte(l[i*leafEntryBytes:][:8]))
+}
+
+func (l leaf) start(i int) int {
+	return int(binary.LittleEndian.Uint32([]byte(l[i*leafEntryBytes+8:][:4])))
+}
+
+func (l leaf) row(i int) row {
+	if i+1 == l.len() {
+		return row(l[l.start(i):])
+	}
+	return row(l[l.start(i):l.start(i+1)])
+}
+
+// appendRows appends those from one place up to another.
+func (l leaf) appendRows(dst []hashedRow, from, to int) []hashedRow {
+	for i := from; i < to; i++ {
+		dst = append(dst, hashedRow{l.hash(i), l.row(i)})
+	}
+	return dst
+}
+
+// find returns the place of a key, or where it would stand.
+func (l leaf) find(hash uint64, key string) (int, bool) {
+	rows := l.len()
+	for i := range rows {
+		switch own := l.hash(i); {
+		case own > hash:
+			return i, false
+		case own == hash && l.row(i).key() >= key:
+			return i, l.row(i).key() == key
+		}
+	}
+	return rows, false
 }
 
 // get returns the row with a key, or an empty one.
-func (n *node) get(key string) row {
+func (n node) get(key string) row {
 	hash := Hash(key)
 	l := n.leafOf(hash)
-	if l == nil {
-		return ""
-	}
-	i, ok := l.find(hash, key)
-	if !ok {
+	i, found := l.find(hash, key)
+	if !found {
 		return ""
 	}
 	return l.row(i)
 }
 
 // getByHash returns a row whose key has a hash.
-func (n *node) getByHash(hash uint64) row {
+func (n node) getByHash(hash uint64) row {
 	l := n.leafOf(hash)
-	if l == nil {
-		return ""
-	}
-	i, ok := slices.BinarySearch(l.hashes, hash)
-	if !ok {
+	i, _ := l.find(hash, "")
+	if i == l.len() || l.hash(i) != hash {
 		return ""
 	}
 	return l.row(i)
 }
 
-func (n *node) leafOf(hash uint64) *leaf {
-	at := n
-	for shift := 64 - fanBits; at != nil; shift -= fanBits {
-		if at.kids == nil {
-			return &at.leaf
-		}
-		at = at.kids.at[hash>>shift&(1<<fanBits-1)]
+func (n node) leafOf(hash uint64) leaf {
+	for shift := topShift; n.kids != nil; shift -= fanBits {
+		n = n.kids[slotOf(hash, shift)]
 	}
-	return nil
+	return n.leaf
 }
 
 // all yields every row, by hash.
-func (n *node) all(yield func(row) bool) { n.each(yield) }
+func (n node) all(yield func(row) bool) { n.each(yield) }
 
-func (n *node) each(f func(row) bool) bool {
-	if n == nil {
-		return true
-	}
+func (n node) each(f func(row) bool) bool {
 	if n.kids != nil {
-		for _, k := range n.kids.at {
-			if !k.each(f) {
+		for i := range n.kids {
+			if !n.kids[i].each(f) {
 				return false
 			}
 		}
-		return true
 	}
-	for i := range n.leaf.hashes {
+	for i := range n.leaf.len() {
 		if !f(n.leaf.row(i)) {
 			return false
 		}
@@ -92,173 +150,123 @@ func (n *node) each(f func(row) bool) bool {
 	return true
 }
 
-// find returns the place of a key, or where it would stand.
-func (l *leaf) find(hash uint64, key string) (int, bool) {
-	i, _ := slices.BinarySearch(l.hashes, hash)
-	for ; i < len(l.hashes) && l.hashes[i] == hash; i++ {
-		if c := strings.Compare(l.row(i).key(), key); c >= 0 {
-			return i, c == 0
+// newNode returns the trie of some sorted rows.
+func newNode(rows []hashedRow, shift int) node {
+	if len(rows) <= leafRows || shift < 0 {
+		return node{leaf: newLeaf(rows)}
+	}
+	k := new(kids)
+	for len(rows) > 0 {
+		slot, run := slotOf(rows[0].hash, shift), 1
+		for run < len(rows) && slotOf(rows[run].hash, shift) == slot {
+			run++
 		}
+		k[slot] = newNode(rows[:run], shift-fanBits)
+		rows = rows[run:]
 	}
-	return i, false
+	return node{kids: k}
 }
 
-func (l *leaf) start(i int) uint32 {
-	if i == 0 {
-		return 0
-	}
-	return l.ends[i-1]
+// target is a key whose row a change may replace.
+type target struct {
+	hash  uint64
+	key   string
+	place int // in the change
 }
 
-func (l *leaf) row(i int) row { return row(l.data[l.start(i):l.ends[i]]) }
-
-func (e *Edit) putIn(n *node, shift int, hash uint64, r row) (*node, bool) {
-	if n == nil {
-		return &node{leaf: leaf{[]uint64{hash}, []uint32{uint32(len(r))}, string(r)}}, true
+func compareTargets(a, b target) int {
+	if a.hash != b.hash {
+		return cmp.Compare(a.hash, b.hash)
 	}
+	return cmp.Or(strings.Compare(a.key, b.key), a.place-b.place)
+}
+
+// merged returns the trie in which each target has the row that next makes of its present one. An empty row is none. The targets of one
+// key take turns in the order of their places. It sorts the targets.
+func (n node) merged(targets []target, next func(t *target, was row) row) node {
+	if len(targets) == 0 {
+		return n
+	}
+	slices.SortFunc(targets, compareTargets)
+	m := merger{next: next}
+	n, _ = m.into(n, topShift, targets)
+	return n
+}
+
+type merger struct {
+	next    func(t *target, was row) row
+	rows    []hashedRow // of the leaf that is being made
+	removed int
+}
+
+// into returns n itself unless a row has changed, so that states keep sharing it.
+func (m *merger) into(n node, shift int, targets []target) (_ node, isChanged bool) {
 	if n.kids == nil {
-		l, fresh := n.leaf.with(hash, r)
-		if len(l.hashes) > leafRows && shift >= 0 {
-			return e.split(&l, shift), fresh
+		return m.intoLeaf(n.leaf, shift, targets)
+	}
+	removedBefore := m.removed
+	for len(targets) > 0 {
+		slot, run := slotOf(targets[0].hash, shift), 1
+		for run < len(targets) && slotOf(targets[run].hash, shift) == slot {
+			run++
 		}
-		return &node{leaf: l}, fresh
-	}
-	k := e.own(n.kids)
-	at := &k.at[hash>>shift&(1<<fanBits-1)]
-	kid, fresh := e.putIn(*at, shift-fanBits, hash, r)
-	*at = kid
-	return k.node(n), fresh
-}
-
-// node returns the node of kids that may be those of one that is there.
-func (k *kids) node(old *node) *node {
-	if old.kids == k {
-		return old
-	}
-	return &node{kids: k}
-}
-
-// own returns kids that the edit may change.
-func (e *Edit) own(k *kids) *kids {
-	if k.owner == e {
-		return k
-	}
-	c := *k
-	c.owner = e
-	return &c
-}
-
-// split makes an inner node of a leaf that is full.
-func (e *Edit) split(l *leaf, shift int) *node {
-	k := &kids{owner: e}
-	for from := 0; from < len(l.hashes); {
-		to, slot := from, l.hashes[from]>>shift&(1<<fanBits-1)
-		for to < len(l.hashes) && l.hashes[to]>>shift&(1<<fanBits-1) == slot {
-			to++
-		}
-		part := l.part(from, to)
-		kid := &node{leaf: part}
-		if len(part.hashes) > leafRows && shift >= fanBits {
-			kid = e.split(&part, shift-fanBits)
-		}
-		k.at[slot] = kid
-		from = to
-	}
-	return &node{kids: k}
-}
-
-// part returns some neighbouring rows of a leaf.
-func (l *leaf) part(from, to int) leaf {
-	start := l.start(from)
-	out := leaf{hashes: slices.Clone(l.hashes[from:to]), ends: make([]uint32, to-from), data: strings.Clone(l.data[start:l.ends[to-1]])}
-	for i := range out.ends {
-		out.ends[i] = l.ends[from+i] - start
-	}
-	return out
-}
-
-// with returns the leaf with a row.
-func (l *leaf) with(hash uint64, r row) (leaf, bool) {
-	i, found := l.find(hash, r.key())
-	to := i
-	if found {
-		to++
-	}
-	return l.replace(i, to, hash, r), !found
-}
-
-// replace returns the leaf with a row, none if it is empty, in the place of those from i to before to.
-func (l *leaf) replace(i, to int, hash uint64, r row) leaf {
-	add := min(len(r), 1)
-	start, end := l.start(i), uint32(len(l.data))
-	if to < len(l.ends) {
-		end = l.start(to)
-	}
-	n := len(l.hashes) - (to - i) + add
-	out := leaf{hashes: make([]uint64, 0, n), ends: make([]uint32, 0, n), data: l.data[:start] + string(r) + l.data[end:]}
-	out.hashes, out.ends = append(out.hashes, l.hashes[:i]...), append(out.ends, l.ends[:i]...)
-	if add > 0 {
-		out.hashes, out.ends = append(out.hashes, hash), append(out.ends, start+uint32(len(r)))
-	}
-	out.hashes = append(out.hashes, l.hashes[to:]...)
-	for _, e := range l.ends[to:] {
-		out.ends = append(out.ends, e-end+start+uint32(len(r)))
-	}
-	return out
-}
-
-func (e *Edit) removeIn(n *node, shift int, hash uint64, key string) (*node, bool) {
-	if n == nil {
-		return nil, false
-	}
-	if n.kids == nil {
-		i, found := n.leaf.find(hash, key)
-		switch {
-		case !found:
-			return n, false
-		case len(n.leaf.hashes) == 1:
-			return nil, true
-		}
-		return &node{leaf: n.leaf.replace(i, i+1, 0, "")}, true
-	}
-	slot := hash >> shift & (1<<fanBits - 1)
-	kid, found := e.removeIn(n.kids.at[slot], shift-fanBits, hash, key)
-	if !found {
-		return n, false
-	}
-	k := e.own(n.kids)
-	k.at[slot] = kid
-	return k.joined(n), true
-}
-
-// joined returns the node of kids after one of them lost a row: a leaf again once all fit into half of one, so that
-// a table that was emptied holds nothing and the same rows, however they came, take about the same memory.
-func (k *kids) joined(old *node) *node {
-	total := 0
-	for _, n := range k.at {
-		if n == nil {
+		kid, isKidChanged := m.into(n.kids[slot], shift-fanBits, targets[:run])
+		targets = targets[run:]
+		if !isKidChanged {
 			continue
 		}
-		total += len(n.leaf.hashes)
-		if n.kids != nil || total > leafRows/2 {
-			return k.node(old)
+		if !isChanged {
+			n.kids = new(*n.kids)
+			isChanged = true
+		}
+		n.kids[slot] = kid
+	}
+	if m.removed > removedBefore {
+		n = m.joined(n)
+	}
+	return n, isChanged
+}
+
+func (m *merger) intoLeaf(l leaf, shift int, targets []target) (_ node, isChanged bool) {
+	m.rows = m.rows[:0]
+	passed := 0
+	for len(targets) > 0 {
+		hash, key := targets[0].hash, targets[0].key
+		at, found := l.find(hash, key)
+		m.rows = l.appendRows(m.rows, passed, at)
+		passed = at
+		var was row
+		if found {
+			was = l.row(at)
+			passed++
+		}
+		is := was
+		for ; len(targets) > 0 && targets[0].hash == hash && targets[0].key == key; targets = targets[1:] {
+			is = m.next(&targets[0], is)
+		}
+		isChanged = isChanged || is != was
+		if is != "" {
+			m.rows = append(m.rows, hashedRow{hash, is})
+		} else if found {
+			m.removed++
 		}
 	}
-	if total == 0 {
-		return nil
+	if !isChanged {
+		return node{leaf: l}, false
 	}
-	var all leaf
-	var data strings.Builder
-	for _, n := range k.at {
-		if n == nil {
-			continue
+	m.rows = l.appendRows(m.rows, passed, l.len())
+	return newNode(m.rows, shift), true
+}
+
+// joined makes an inner node a leaf again once all its rows fit into half of one. So a table that was emptied holds nothing, and the
+// same rows take about the same memory, however they came.
+func (m *merger) joined(n node) node {
+	m.rows = m.rows[:0]
+	for _, kid := range n.kids {
+		if kid.kids != nil || len(m.rows)+kid.leaf.len() > leafRows/2 {
+			return n
 		}
-		for _, end := range n.leaf.ends {
-			all.ends = append(all.ends, uint32(data.Len())+end)
-		}
-		all.hashes = append(all.hashes, n.leaf.hashes...)
-		data.WriteString(n.leaf.data)
+		m.rows = kid.leaf.appendRows(m.rows, 0, kid.leaf.len())
 	}
-	all.data = data.String()
-	return &node{leaf: all}
+	return node{leaf: newLeaf(m.rows)}
 }

@@ -29,13 +29,13 @@ func (f *Fact) Choice(key int64) Choice {
 }
 
 // VerdictRow returns the row of a channel's cache in which some refusals stand.
-func VerdictRow(key int64, refusals []Fact) Row {
+func VerdictRow(key int64, refusals []Fact) RecordRow {
 	if len(refusals) == 0 {
-		return RemovalRow(key)
+		return RecordRow{Key: key}
 	}
-	all := make([]Choice, len(refusals))
+	all := make([]Choice, 0, 2) // most rows then fit on the stack
 	for i := range refusals {
-		all[i] = refusals[i].Choice(key)
+		all = append(all, refusals[i].Choice(key))
 	}
 	slices.SortFunc(all, latestFirst)
 	all = slices.Compact(all)
@@ -60,7 +60,7 @@ func VerdictRow(key int64, refusals []Fact) Row {
 			encodeText(&e, text)
 		}
 	}
-	return refusalRow(key, true, string(base64.RawURLEncoding.AppendEncode(append(text[:0], verdictMark...), e.B)), 0)
+	return RecordRow{key, string(base64.RawURLEncoding.AppendEncode(append(text[:0], verdictMark...), e.B))}
 }
 
 // decodeVerdict reads what VerdictRow has written.

@@ -46,8 +46,13 @@ func (d *draft) commit() error {
 // storing is a draft that the catalog is applying while the next one is made.
 type storing struct {
 	rows    map[int64]tables.Facts
-	cached  map[addressOn]bool // the keys of persons too
 	outcome chan error
+}
+
+// mayCache says whether it may be changing the row of a key in some cache. A verdict is never computed without reading its key's facts.
+func (s *storing) mayCache(key int64) bool {
+	_, isRead := s.rows[key]
+	return isRead
 }
 
 // flushAheadIfFull is flushIfFull that does not wait. Until await, only row and judge may read the record.
@@ -79,12 +84,7 @@ func (d *draft) beginCommit() error {
 	if err := cmp.Or(d.await(), err); err != nil {
 		return err
 	}
-	ahead := storing{d.rows, map[addressOn]bool{}, make(chan error, 1)}
-	for table, rows := range d.cached {
-		for _, row := range rows {
-			ahead.cached[addressOn{table, row.key}] = true
-		}
-	}
+	ahead := storing{d.rows, make(chan error, 1)}
 	record, term, version := d.Record, d.term, d.stored.Version()
 	go func() { ahead.outcome <- record.send(d.ctx, term, version, commands) }()
 	d.ahead = ahead
@@ -94,27 +94,27 @@ func (d *draft) beginCommit() error {
 // commands has the facts in the first. What the caches cannot take there follows, and until then they count as stale.
 func (d *draft) commands() (commands []catalog.RecordChange, _ error) {
 	const commandBytes = 700 << 10
-	var facts, removals []tables.Row
+	facts := make([]tables.RecordRow, 0, len(d.changed))
+	var removals []tables.RecordRow
 	for key := range d.changed {
-		if row := d.rows[key]; len(row) > 0 {
-			facts = append(facts, row.Row(key))
+		if row := d.rows[key].RecordRow(key); row.IsRemoval() {
+			removals = append(removals, row)
 		} else {
-			removals = append(removals, tables.RemovalRow(key))
+			facts = append(facts, row)
 		}
 	}
-	commands = append(commands, catalog.RecordChange{Erasures: encodeRows(d.erasures), Facts: encodeRows(tables.InStoredOrder(facts))})
-	size := len(commands[0].Erasures) + len(commands[0].Facts)
+	commands = append(commands, catalog.RecordChange{Erasures: encodeRows(d.erasures), Facts: tables.EncodeRecordRows(facts)})
+	room := commandBytes - len(commands[0].Erasures) - len(commands[0].Facts)
 	for _, table := range slices.Sorted(maps.Keys(d.cached)) {
-		rows := make([]tables.Row, len(d.cached[table]))
-		for i, cached := range d.cached[table] {
-			rows[i] = cached.Row
-		}
-		for _, piece := range catalog.ChangeOfRefusals("", tables.InStoredOrder(rows)).Rows {
-			if size > 0 && size+len(piece) > commandBytes {
-				commands, size = append(commands, catalog.RecordChange{}), 0
+		for rows := d.cached[table]; len(rows) > 0; {
+			some := firstRowsWithin(rows, room)
+			if len(some) == 0 {
+				commands, room = append(commands, catalog.RecordChange{}), commandBytes
+				continue
 			}
-			last := &commands[len(commands)-1]
-			last.Caches, size = append(last.Caches, catalog.TableChange{ID: table, Rows: piece}), size+len(piece)
+			last, piece := &commands[len(commands)-1], tables.EncodeRecordRows(some)
+			last.Caches = append(last.Caches, catalog.TableChange{ID: table, Rows: piece})
+			rows, room = rows[len(some):], room-len(piece)
 		}
 	}
 	for i := range commands {
@@ -126,9 +126,20 @@ func (d *draft) commands() (commands []catalog.RecordChange, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		commands[i].Removals, removals = encodeRows(append(removals, tables.ProgressRow(string(text)))), nil
+		commands[i].Removals, removals = tables.EncodeRecordRows(append(removals, tables.ProgressRow(string(text)))), nil
 	}
 	return commands, nil
+}
+
+// firstRowsWithin returns as many rows as fit into one change of some bytes.
+func firstRowsWithin(rows []tables.RecordRow, bytes int) []tables.RecordRow {
+	for i, row := range rows {
+		bytes -= row.Size()
+		if bytes < 0 || i == tables.MaxChangeRows {
+			return rows[:i]
+		}
+	}
+	return rows
 }
 
 // send takes the version of the facts from which the commands were computed.

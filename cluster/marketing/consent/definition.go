@@ -76,7 +76,7 @@ func (q definitionRequest) apply(d *draft, _ *reply) error {
 			return err
 		}
 		if old != nil {
-			d.cached[v.table] = slices.DeleteFunc(d.cached[v.table], func(row cachedRow) bool { return tables.IsRemovalRow(row.Row) })
+			d.cached[v.table] = slices.DeleteFunc(d.cached[v.table], tables.RecordRow.IsRemoval)
 		}
 		clear(v.byPerson)
 		clear(v.byAddress)

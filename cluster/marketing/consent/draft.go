@@ -27,16 +27,11 @@ type draft struct {
 	// dirty has the addresses and persons whose verdicts may have changed on any channel.
 	dirty []int64
 	// cached has the rows that the command writes into each cache.
-	cached map[schema.TableID][]cachedRow
+	cached map[schema.TableID][]tables.RecordRow
 	ahead  storing
 	// mustStore says that the progress has changed in a way that could not be found again.
 	mustStore    bool
 	isRebuilding bool
-}
-
-type cachedRow struct {
-	key int64
-	tables.Row
 }
 
 func (k *keeper) newDraft(ctx context.Context, origin transition.Origin) *draft {
@@ -50,7 +45,9 @@ func (k *keeper) newDraft(ctx context.Context, origin transition.Origin) *draft 
 }
 
 func (d *draft) clear() {
-	d.stored, d.rows, d.changed, d.cached = d.factsTable(), map[int64]tables.Facts{}, map[int64]bool{}, map[schema.TableID][]cachedRow{}
+	// The next command is probably as large as the last.
+	d.rows, d.changed = make(map[int64]tables.Facts, len(d.rows)), make(map[int64]bool, len(d.changed))
+	d.stored, d.cached = d.factsTable(), map[schema.TableID][]tables.RecordRow{}
 	d.bytes, d.erasures, d.dirty, d.mustStore = 0, nil, nil, false
 	for _, v := range d.views {
 		v.dirty = nil

@@ -61,7 +61,7 @@ func (d *draft) emptyTable(name string) error {
 	keys := slices.Collect(table.RowKeys())
 	for page := range slices.Chunk(keys, 2*pageSizeOf(d.ctx)) {
 		for _, key := range page {
-			d.cached[id] = append(d.cached[id], cachedRow{key, tables.RemovalRow(key)})
+			d.cached[id] = append(d.cached[id], tables.RecordRow{Key: key})
 		}
 		if err := d.commit(); err != nil {
 			return err

@@ -40,7 +40,7 @@ func (d *draft) judgeOn(v *view, keys []int64) error {
 	for _, address := range addresses {
 		closing := v.closing(rules, address, v.byAddress[address])
 		if v.isCrowded[address] {
-			if closing, err = d.closingCrowded(v, address, cache.HasChoices(address) || d.ahead.cached[addressOn{v.table, address}]); err != nil {
+			if closing, err = d.closingCrowded(v, address, cache.HasChoices(address) || d.ahead.mayCache(address)); err != nil {
 				return err
 			}
 		}
@@ -50,8 +50,8 @@ func (d *draft) judgeOn(v *view, keys []int64) error {
 }
 
 func (d *draft) cache(id schema.TableID, cache *tables.Table, key int64, refusals []tables.Fact) {
-	if row := tables.VerdictRow(key, refusals); d.ahead.cached[addressOn{id, key}] || !cache.HasRow(key, &row) {
-		d.cached[id] = append(d.cached[id], cachedRow{key, row})
+	if row := tables.VerdictRow(key, refusals); d.ahead.mayCache(key) || !cache.HasRow(row) {
+		d.cached[id] = append(d.cached[id], row)
 	}
 }
 
