@@ -2,12 +2,12 @@
 
 import re
 from collections.abc import Callable, Generator, Mapping, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, urlencode
 
 from ._errors import MusterError, Rejection
 from ._nodes import Nodes
-from ._query import Params, run_statement, statement_request
+from ._query import Params, only_reads, run_statement, statement_request
 from ._report import Note
 from ._result import Result, result_of
 from ._script import run_script
@@ -15,7 +15,10 @@ from ._servers import Server, authorization
 from ._session import Session
 from ._transport import Request, Transport
 from ._watch import WatchLine, follow
-from ._writer import Writer
+from ._writer import Writer, log
+
+if TYPE_CHECKING:
+    import pyarrow
 
 TABLE = re.compile(r"contacts|(events|objects|lookups)/(.+)")
 
@@ -62,6 +65,22 @@ class Client:
     def query(self, statement: str, params: Params | None = None) -> Result:
         """Runs one statement, with a list of values for $1, $2 or a dict for $name. Returns its whole answer, or raises a MusterError."""
         return result_of(run_statement(self._transport, statement_request(self._base, statement, params, self._timeout)))
+
+    def query_arrow(self, statement: str, params: Params | None = None) -> pyarrow.Table:
+        """Runs a statement that only reads, and returns its rows for pandas, Polars or DuckDB. It needs pyarrow.
+
+        Warnings go to the logger muster.
+        """
+        import pyarrow.ipc
+
+        if not only_reads(statement):
+            raise ValueError("query_arrow takes a statement that only reads, such as SELECT; call query for the others")
+        answer = self._transport.call(statement_request(self._base, statement, params, self._timeout, "arrow"))
+        if "arrow" not in answer:
+            raise MusterError("BAD_ANSWER", "the answer has no rows", "call query in place of query_arrow", 200)
+        for warning in answer["warnings"]:
+            log.warning("%s", warning)
+        return pyarrow.ipc.open_stream(answer["arrow"]).read_all()
 
     def script(self, script: str, params: Mapping[str, object] | None = None) -> list[Result]:
         """Runs statements that semicolons separate, up to the first that fails, and returns the result of each.

@@ -62,9 +62,9 @@ def run_statement(transport: Transport, request: Request) -> dict[str, Any]:
     return transport.call(replace(request, key="", repeatable=False))
 
 
-def statement_request(base: str, statement: str, params: Params | None, timeout: float) -> Request:
+def statement_request(base: str, statement: str, params: Params | None, timeout: float, answer_format: str = "json") -> Request:
     reads = only_reads(statement)
     key = secrets.token_hex(16) if TAKES_KEY.match(statement) else ""
-    path = "/v1/query?" + urlencode({"base": base, "format": "json"})
+    path = "/v1/query?" + urlencode({"base": base, "format": answer_format})
     body = encode({"statement": statement, "params": params}).encode()
     return Request(path, timeout, body, "application/json", writes=not reads, repeatable=reads or key != "", key=key, is_statement=True, spreads=reads)

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ._values import decode_cell
+from ._values import decode_column
 
 
 @dataclass(frozen=True)
@@ -26,6 +26,10 @@ class Result:
 
 def result_of(answer: Mapping[str, Any]) -> Result:
     columns = [Column(column["name"], column["type"]) for column in answer.get("columns", [])]
-    rows = [{column.name: decode_cell(cell, column.type) for column, cell in zip(columns, row, strict=True)} for row in answer.get("rows", [])]
+    cells = answer.get("rows", [])
+    for i, column in enumerate(columns):
+        decode_column(cells, i, column.type)
+    names = [column.name for column in columns]
+    rows = [dict(zip(names, row, strict=True)) for row in cells]
     warnings = [warning["message"] for warning in answer.get("stats", answer).get("warnings", [])]
     return Result(columns, rows, answer.get("message", ""), warnings, answer.get("secret", ""))

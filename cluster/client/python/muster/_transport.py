@@ -19,7 +19,10 @@ FIRST_PAUSE, LONGEST_PAUSE = 0.05, 2.0  # seconds
 CONNECT_SECONDS = 10  # with one address
 TEMPORARY_STATUSES = (429, 502, 503, 504)
 NDJSON = "application/x-ndjson"
+ARROW = "application/vnd.apache.arrow.stream"
+END_OF_ARROW = b"\xff\xff\xff\xff\0\0\0\0"
 OUTCOME_UNKNOWN = "OUTCOME_UNKNOWN"
+WHY_INCOMPLETE = "the connection broke, or the statement failed after its first rows"
 
 
 @dataclass(frozen=True)
@@ -207,14 +210,24 @@ def read_answer(request: Request, response: HTTPResponse) -> dict[str, Any]:
         return read_copied(response)
     if response.status == 200 and response.headers.get_content_type() == NDJSON:
         raise MusterError("INVALID", "the answer of a WATCH has no end", "call watch in place of query")
+    if response.status == 200 and response.headers.get_content_type() == ARROW:
+        return read_arrow(response)
     document = read_document(response)
     if document and response.status in (200, 422) and document.keys() & {"stats", "message", "rejected", "statements"}:
         return document
     if response.status not in (200, 422) or (document and "error" in document):
         raise refusal(request, response, document)
-    hint = "the connection broke, or the statement failed after its first rows"
-    error = MusterError("INCOMPLETE", "the answer lacks its end", "" if request.key else hint, response.status)
+    error = MusterError("INCOMPLETE", "the answer lacks its end", "" if request.key else WHY_INCOMPLETE, response.status)
     raise TemporaryError(error) if request.key else error
+
+
+def read_arrow(response: HTTPResponse) -> dict[str, Any]:
+    """pyarrow would take a stream that is cut off between two batches for a whole one."""
+    with suppress(OSError, HTTPException):
+        stream = response.read()
+        if stream.endswith(END_OF_ARROW):
+            return {"arrow": stream, "warnings": response.headers.get_all("Muster-Warning", [])}
+    raise MusterError("INCOMPLETE", "the answer lacks its end", WHY_INCOMPLETE, response.status)
 
 
 def read_copied(response: HTTPResponse) -> dict[str, Any]:

@@ -2,9 +2,11 @@
 
 import json
 import math
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from datetime import date, datetime
 from decimal import Decimal
+from json.encoder import encode_basestring_ascii as encode_text
+from types import NoneType
 from typing import Any
 from uuid import UUID
 
@@ -13,30 +15,70 @@ MAX_EXPONENT = 400  # a Decimal beyond it fits no type, and is not written out
 
 
 def encode(value: object) -> str:
-    if value is None or isinstance(value, (str, int)):
-        return json.dumps(value)
-    if isinstance(value, (float, Decimal)):
-        return encode_fraction(value)
-    if isinstance(value, datetime) and value.utcoffset() is None:
+    return ENCODERS[type(value)](value)
+
+
+def encode_object(value: Mapping[Any, object]) -> str:
+    return "{" + ",".join([f"{encode_text(str(name))}:{ENCODERS[type(member)](member)}" for name, member in value.items()]) + "}"
+
+
+def encode_array(values: Iterable[object]) -> str:
+    return "[" + ",".join(map(encode, values)) + "]"
+
+
+def encode_time(value: datetime) -> str:
+    if value.utcoffset() is None:
         raise ValueError(f"the time {value} has no zone; give it one, as datetime.now(timezone.utc) does")
-    if isinstance(value, date):
-        return f'"{value.isoformat()}"'
-    if isinstance(value, UUID):
-        return f'"{value}"'
-    if isinstance(value, Mapping):
-        return "{" + ",".join(f"{json.dumps(str(name))}:{encode(member)}" for name, member in value.items()) + "}"
-    if isinstance(value, (list, tuple, set, frozenset)):
-        return "[" + ",".join(map(encode, value)) + "]"
-    raise TypeError(f"a {type(value).__name__} cannot be sent; convert it to str, int, float, Decimal, bool, date, datetime, list or dict")
+    return f'"{value.isoformat()}"'
 
 
-def encode_fraction(value: float | Decimal) -> str:
-    if not (value.is_finite() if isinstance(value, Decimal) else math.isfinite(value)):
-        raise ValueError(f"{value} cannot be sent; write None for no value")
-    if isinstance(value, Decimal):
-        return format(value, "f" if abs(value.adjusted()) < MAX_EXPONENT else "e")
-    text = repr(float(value))
-    return text + "e0" if "e" not in text and sum(map(str.isdigit, text)) > MAX_EXACT_DIGITS else text
+def encode_float(value: float) -> str:
+    if not math.isfinite(value):
+        raise not_finite(value)
+    text = float.__repr__(value)
+    is_inexact = len(text) > MAX_EXACT_DIGITS and "e" not in text and sum(map(str.isdigit, text)) > MAX_EXACT_DIGITS
+    return text + "e0" if is_inexact else text
+
+
+def encode_decimal(value: Decimal) -> str:
+    if not value.is_finite():
+        raise not_finite(value)
+    return format(value, "f" if abs(value.adjusted()) < MAX_EXPONENT else "e")
+
+
+def not_finite(value: float | Decimal) -> ValueError:
+    return ValueError(f"{value} cannot be sent; write None for no value")
+
+
+class Encoders(dict[type, Callable[[Any], str]]):
+    """The function for each type. A subclass, such as an Enum of texts, takes that of the first type which it belongs to."""
+
+    def __missing__(self, subclass: type) -> Callable[[Any], str]:
+        for known, encoder in self.items():
+            if issubclass(subclass, known):
+                return encoder
+        raise TypeError(f"a {subclass.__name__} cannot be sent; convert it to str, int, float, Decimal, bool, date, datetime, list or dict")
+
+
+ENCODERS = Encoders(
+    {
+        str: encode_text,
+        bool: lambda value: "true" if value else "false",
+        int: int.__repr__,
+        float: encode_float,
+        NoneType: lambda _: "null",
+        Decimal: encode_decimal,
+        datetime: encode_time,
+        date: lambda value: f'"{value.isoformat()}"',
+        UUID: lambda value: f'"{value}"',
+        dict: encode_object,
+        Mapping: encode_object,
+        list: encode_array,
+        tuple: encode_array,
+        set: encode_array,
+        frozenset: encode_array,
+    }
+)
 
 
 def decode_object(text: bytes) -> dict[str, Any] | None:
@@ -51,9 +93,14 @@ def decode_object(text: bytes) -> dict[str, Any] | None:
 CONVERSIONS: dict[str, Callable[[Any], object]] = {"FLOAT": float, "DECIMAL": Decimal, "TIMESTAMP": datetime.fromisoformat, "DATE": date.fromisoformat}
 
 
-def decode_cell(cell: object, column_type: str) -> object:
+def decode_column(rows: list[list[Any]], column: int, column_type: str) -> None:
+    """Replaces the cells of a column by Python's values."""
     convert = CONVERSIONS.get(column_type.partition("(")[0])
-    try:
-        return cell if convert is None or cell is None else convert(cell)
-    except ValueError:  # a year that Python cannot hold stays a text
-        return cell
+    if convert is None:
+        return
+    for row in rows:
+        try:
+            if row[column] is not None:
+                row[column] = convert(row[column])
+        except ValueError:  # a year that Python cannot hold stays a text
+            continue

@@ -12,7 +12,7 @@ from ._errors import MusterError, Rejection, WriteError
 from ._fork import reset_after_fork
 from ._report import Note, Totals, notes_of
 from ._transport import NDJSON, Request, Transport
-from ._values import encode
+from ._values import encode_object
 
 BATCH_BYTES = 4 << 20
 MAX_ROW_BYTES = 16 << 20  # the server's limit
@@ -75,9 +75,9 @@ class Writer:
 
     def add(self, row: Mapping[str, object]) -> None:
         """Takes a row, and blocks while both batches are full. If it raises, it has not taken the row."""
-        if not isinstance(row, Mapping):
+        if not isinstance(row, (dict, Mapping)):  # the test for a dict is much faster
             raise TypeError(f"a row is a dict of columns, not a {type(row).__name__}")
-        line = encode(row)
+        line = encode_object(row)
         if len(line) >= MAX_ROW_BYTES:
             raise ValueError(f"the row has {len(line)} bytes, and the server takes 16 MiB")
         with self._changed:
