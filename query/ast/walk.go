@@ -1,5 +1,7 @@
 package ast
 
+import "slices"
+
 // Walk calls visit for an expression and for all that stands in it, what contains before what is contained
 // and in the order of the text, also in subqueries. It does not look into an expression for which visit returns false.
 func Walk(x Expr, visit func(Expr) bool) {
@@ -160,6 +162,7 @@ func partsOfWindow(w *Window, each func(...Expr)) {
 type expressions []Expr
 
 func (e *expressions) add(xs ...Expr) {
+	*e = slices.Grow(*e, len(xs))
 	for _, x := range xs {
 		if x != nil {
 			*e = append(*e, x)

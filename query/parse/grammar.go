@@ -1,6 +1,8 @@
 package parse
 
 import (
+	"sync"
+
 	"github.com/alecthomas/participle/v2"
 
 	"github.com/musterdb/muster/query/ast"
@@ -213,8 +215,10 @@ type grammar struct {
 	SourceParked    *sourceParkedStmt    `parser:"| @@"`
 }
 
-var statements = participle.MustBuild[grammar](
-	participle.Lexer(definition{}), participle.CaseInsensitive("Ident"), participle.UseLookahead(0))
+// newParser builds that of a production. The whole grammar would take longer than the rest of a start, so each waits for its first use.
+func newParser[P any]() *participle.Parser[P] {
+	return participle.MustBuild[P](participle.Lexer(definition{}), participle.CaseInsensitive("Ident"), participle.UseLookahead(0))
+}
 
 // noder is a production that knows its node.
 type noder[P any] interface {
@@ -236,9 +240,6 @@ func production[P any, N noder[P]]() func(*parser) (ast.Stmt, error) {
 
 // reader returns what runs a production from where a parser stands.
 func reader[P any]() func(*parser) (*P, error) {
-	built, err := participle.ParserForProduction[P](statements)
-	if err != nil {
-		panic(err) // a production that grammar does not have
-	}
-	return func(p *parser) (*P, error) { return runProduction(p, built) }
+	built := sync.OnceValue(newParser[P])
+	return func(p *parser) (*P, error) { return runProduction(p, built()) }
 }

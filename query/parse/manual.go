@@ -44,7 +44,7 @@ var (
 // EBNF returns the grammar of statements, from which the manual and completion follow. What hooks read by hand is named
 // after the hook, such as condHook.
 func EBNF() string {
-	text := unlisted.ReplaceAllString(statements.String(), "")
+	text := unlisted.ReplaceAllString(newParser[grammar]().String(), "")
 	text = strings.Replace(text, `("FROM" fromHook)?`, `"FROM" fromHook`, 1) // only beside other SELECTs may one be without it
 	return doubled.ReplaceAllString(loneWord.ReplaceAllString(text, "$1"), "$1")
 }

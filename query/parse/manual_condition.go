@@ -8,7 +8,7 @@ import (
 // ConditionEBNF returns the grammar of conditions as participle prints it, without look-aheads and SQL's other spellings. Its first
 // rule is condition. It does not define the values and lists that leaves read, such as sum.
 func ConditionEBNF() string {
-	printed := secondWays.Replace(conditions.String())
+	printed := secondWays.Replace(conditions().String())
 	var out strings.Builder
 	for _, line := range strings.Split(printed, "\n")[1:] { // the first is conditionGrammar
 		name, body, _ := strings.Cut(strings.TrimSuffix(line, " ."), " = ")

@@ -2,6 +2,7 @@ package parse
 
 import (
 	"strings"
+	"sync"
 
 	"github.com/alecthomas/participle/v2"
 	"github.com/alecthomas/participle/v2/lexer"
@@ -30,8 +31,7 @@ type conditionGrammar struct {
 	Conjunction *sqlConjunctionRule      `parser:"| @@"`
 }
 
-var conditions = participle.MustBuild[conditionGrammar](
-	participle.Lexer(definition{}), participle.CaseInsensitive("Ident"), participle.UseLookahead(0))
+var conditions = sync.OnceValue(newParser[conditionGrammar])
 
 type token = lexer.Token
 
@@ -58,7 +58,7 @@ func (k keywords) count() int { return strings.Count(string(k), " ") + 1 }
 
 // match runs a production from the next token. The result is partial if the text is wrong, and must be checked.
 func match[R any](p *parser) (*R, checker) {
-	production, err := participle.ParserForProduction[R](conditions)
+	production, err := participle.ParserForProduction[R](conditions())
 	if err != nil {
 		panic(err) // conditionGrammar does not lead to R
 	}
