@@ -50,7 +50,7 @@ class ClickHouse:
             note.write_text(made)
         self.session.query(f"SET max_threads = {threads}, use_query_condition_cache = 0")
         # Muster compresses these formats in the same way.
-        self.session.query("SET output_format_arrow_compression_method = 'none', output_format_parquet_compression_method = 'zstd'")
+        self.session.query("SET output_format_arrow_compression_method = 'none', output_format_parquet_compression_method = 'snappy'")
 
     def ask(self, ask: dict[str, str]) -> tuple[object, float]:
         formats = {"": "JSONCompactEachRow", "arrow": "ArrowStream", "csv": "CSVWithNames", "ndjson": "JSONEachRow", "parquet": "Parquet"}
@@ -89,7 +89,7 @@ class DuckDB:
             return [[table.num_rows]], time.process_time() - begin
         sql = ask["sql"]
         if ask["export"]:
-            options = {"csv": "csv", "ndjson": "json", "parquet": "parquet, COMPRESSION zstd"}[ask["export"]]
+            options = {"csv": "csv", "ndjson": "json", "parquet": "parquet, COMPRESSION snappy"}[ask["export"]]
             file = (ask["file"] or os.devnull).replace("'", "''")
             sql = f"COPY ({sql}) TO '{file}' (FORMAT {options}, USE_TMP_FILE false)"
         rows = self.db.execute(sql).fetchall()

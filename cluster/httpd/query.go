@@ -18,6 +18,7 @@ import (
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -55,6 +56,19 @@ func chooseFormat(r *http.Request) (format, error) {
 		}
 	}
 	return format{}, diag.New(diag.Invalid, diag.Span{}, "there is no format %q", name).WithHint("use json, ndjson, csv, arrow, parquet or markdown")
+}
+
+// codecOf returns the codec that ?compression= names, or else the default.
+func codecOf(r *http.Request, f format) (codec tabular.ParquetCodec, _ error) {
+	name := r.URL.Query().Get(ast.OptionCompression)
+	switch {
+	case name == "":
+		return codec, nil
+	case f.tabular != tabular.Parquet:
+		return codec, diag.New(diag.Invalid, diag.Span{}, "compression is a parameter of the format parquet, not of %s", f.name).
+			WithHint("to compress another format, send Accept-Encoding")
+	}
+	return tabular.ParquetCodecNamed(name, diag.Span{})
 }
 
 // accepted returns the format with the highest quality in Accept; the first of equals, and the default if
@@ -130,6 +144,10 @@ func (s *server) answer(w http.ResponseWriter, r *http.Request, run func(*asked,
 		fail(w, err)
 		return
 	}
+	if a.codec, err = codecOf(r, f); err != nil {
+		fail(w, err)
+		return
+	}
 	if a.zone, err = zoneOf(r); err != nil {
 		fail(w, err)
 		return
@@ -150,9 +168,10 @@ type answer struct {
 	held   *heldWriter
 	out    tabular.Writer
 	sheet  *rowtext.Sheet // CSV is written for spreadsheets
-	quoted bool           // JSON has large integers as texts
-	closed bool           // out is
-	said   *message       // of a statement without rows; it waits for the warnings that may follow it
+	codec  tabular.ParquetCodec
+	quoted bool     // JSON has large integers as texts
+	closed bool     // out is
+	said   *message // of a statement without rows; it waits for the warnings that may follow it
 
 	zone      *calendar.Zone // that the request asks for, or nil
 	baseZone  *calendar.Zone
@@ -179,6 +198,8 @@ func (a *answer) Begin(sch *arrow.Schema) (err error) {
 		a.out, err = tabular.NewSheetWriter(to, a.sheet, sch)
 	case a.format.tabular == tabular.Auto:
 		a.out, err = tabular.NewDocument(to, sch)
+	case a.format.tabular == tabular.Parquet:
+		a.out, err = tabular.NewParquetWriter(to, a.codec, sch)
 	default:
 		a.out, err = tabular.NewWriter(to, a.format.tabular, sch)
 	}

@@ -46,6 +46,7 @@ var parameters = map[string]string{
 	"base":            "The base that the statement is about.",
 	"format":          "json, ndjson, csv, arrow, parquet or markdown. It takes the place of Accept.",
 	"excel":           "true: CSV is written for spreadsheets, as COPY … TO writes it with this option.",
+	"compression":     "snappy or zstd: the codec of the format parquet. The default is snappy.",
 	"int64":           "string: JSON has integers that JavaScript would round as texts.",
 	"dialect":         "postgresql or muster: whose meaning an expression has where they differ. The default is muster, with warnings.",
 	"interactive":     "true: the client carries out SET muster.dialect for a person, so warnings name that statement.",
@@ -91,7 +92,7 @@ var answerHeaders = map[string]string{
 }
 
 var (
-	statementParams = []string{"base", "format", "dialect", "interactive", "int64", "excel", "decimal", "sets", "timezone", paramPrefix, "consistency", idempotencyHeader, resumeHeader, consistency.LevelHeader, consistency.TokenHeader}
+	statementParams = []string{"base", "format", "dialect", "interactive", "int64", "excel", "decimal", "sets", "timezone", "compression", paramPrefix, "consistency", idempotencyHeader, resumeHeader, consistency.LevelHeader, consistency.TokenHeader}
 	statementBody   = content{"text/plain": "", jsonMedia: asked{}}
 	rowsBody        = content{
 		jsonMedia: anyOf{[]map[string]any{}, map[string]any{}}, "application/x-ndjson": "", "text/csv": "",

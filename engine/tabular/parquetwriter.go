@@ -4,21 +4,51 @@ import (
 	"encoding/base64"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/parquet/metadata"
 
 	"github.com/musterdb/muster/engine/tabular/internal/parquetout"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-func newParquetWriter(w io.Writer, s *arrow.Schema) (Writer, error) {
+// ParquetCodec compresses the pages of a Parquet file. The zero value is Snappy.
+type ParquetCodec = parquetout.Codec
+
+// ParquetCodecNamed returns the codec that an export's option compression names.
+func ParquetCodecNamed(name string, at diag.Span) (ParquetCodec, error) {
+	switch strings.ToLower(name) {
+	case "snappy":
+		return parquetout.Snappy, nil
+	case "zstd":
+		return parquetout.Zstd, nil
+	}
+	return 0, diag.New(diag.Invalid, at, "compression is 'snappy' or 'zstd', not %.40q", name).WithHint("snappy is faster, and zstd makes smaller files")
+}
+
+// CreateParquet is Create for Parquet with a codec.
+func CreateParquet(path string, codec ParquetCodec, s *arrow.Schema) (*File, error) {
+	_, compression := FormatOf(path)
+	return create(path, compression, 0, func(w io.Writer) (Writer, error) { return NewParquetWriter(w, codec, s) })
+}
+
+// NewParquetWriter is NewWriter for Parquet with a codec.
+func NewParquetWriter(w io.Writer, codec ParquetCodec, s *arrow.Schema) (Writer, error) {
+	if err := checkColumns(s, Parquet); err != nil {
+		return nil, err
+	}
+	return newParquetWriter(w, codec, s)
+}
+
+func newParquetWriter(w io.Writer, codec ParquetCodec, s *arrow.Schema) (Writer, error) {
 	notes := parquetTypeNotes(s)
 	if err := noteZones(&notes, s); err != nil {
 		return nil, err
 	}
-	p, err := parquetout.NewWriter(w, s, notes)
+	p, err := parquetout.NewWriter(w, s, notes, codec)
 	if err != nil {
 		return nil, err
 	}

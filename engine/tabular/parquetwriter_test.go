@@ -23,7 +23,7 @@ func TestParquetClaimsNoDistinctCount(t *testing.T) {
 	}
 	defer rec.Release()
 	var out bytes.Buffer
-	w, err := newParquetWriter(&out, fields)
+	w, err := newParquetWriter(&out, 0, fields)
 	if err != nil {
 		t.Fatal(err)
 	}

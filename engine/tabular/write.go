@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/ipc"
+	"github.com/musterdb/muster/engine/tabular/internal/parquetout"
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -20,15 +21,8 @@ type Writer interface {
 
 // NewWriter writes a format to a stream. CSV begins with a header.
 func NewWriter(w io.Writer, f Format, s *arrow.Schema) (Writer, error) {
-	findsByName := f == NDJSON || f == Parquet
-	for _, field := range s.Fields() {
-		if findsByName && len(s.FieldIndices(field.Name)) > 1 {
-			return nil, diag.New(diag.Invalid, diag.Span{}, "two columns are called %q, which %s cannot tell apart", field.Name, f).
-				WithHint("give one of them another name: … AS other_name")
-		}
-		if _, err := rowtext.TypeOf(field.Type); err != nil {
-			return nil, fmt.Errorf("column %s: %w", field.Name, err)
-		}
+	if err := checkColumns(s, f); err != nil {
+		return nil, err
 	}
 	switch f {
 	case CSV:
@@ -42,9 +36,23 @@ func NewWriter(w io.Writer, f Format, s *arrow.Schema) (Writer, error) {
 	case ArrowFile:
 		return ipc.NewFileWriter(&position{w: w}, ipc.WithSchema(s))
 	case Parquet:
-		return newParquetWriter(w, s)
+		return newParquetWriter(w, parquetout.Snappy, s)
 	}
 	return nil, errors.New("choose a format to write: csv, ndjson, parquet, arrow or markdown")
+}
+
+func checkColumns(s *arrow.Schema, f Format) error {
+	findsByName := f == NDJSON || f == Parquet
+	for _, field := range s.Fields() {
+		if findsByName && len(s.FieldIndices(field.Name)) > 1 {
+			return diag.New(diag.Invalid, diag.Span{}, "two columns are called %q, which %s cannot tell apart", field.Name, f).
+				WithHint("give one of them another name: … AS other_name")
+		}
+		if _, err := rowtext.TypeOf(field.Type); err != nil {
+			return fmt.Errorf("column %s: %w", field.Name, err)
+		}
+	}
+	return nil
 }
 
 // InPieces says whether NewWriter makes a PieceWriter of a format.

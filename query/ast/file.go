@@ -96,8 +96,11 @@ var SegmentOptions = []string{OptionDryRun, OptionTriggers, OptionIfVersion, Opt
 // OptionExcel is the option of a file that is written for spreadsheets.
 const OptionExcel = "excel"
 
-// ExportOptions are the options that WITH has where a statement writes a file. All but timezone are for CSV.
-var ExportOptions = []string{OptionExcel, "delimiter", "decimal", "sets", "timezone"}
+// OptionCompression names the codec of a Parquet file that is written.
+const OptionCompression = "compression"
+
+// ExportOptions are the options that WITH has where a statement writes a file. All but timezone and compression are for CSV.
+var ExportOptions = []string{OptionExcel, "delimiter", "decimal", "sets", "timezone", OptionCompression}
 
 // IsSwitch says whether an option, of whichever statement, is true or false, and true where its name stands alone.
 func IsSwitch(option string) bool {

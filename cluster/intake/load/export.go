@@ -40,6 +40,10 @@ func Export(ctx context.Context, c *client.Client, written client.Statement, stm
 	if err != nil {
 		return 0, nil, err
 	}
+	codec, err := codecOf(stmt, format)
+	if err != nil {
+		return 0, nil, err
+	}
 	wire := "arrow"
 	if sheet == nil && (format == tabular.CSV || format == tabular.NDJSON) {
 		wire = format.String()
@@ -53,7 +57,7 @@ func Export(ctx context.Context, c *client.Client, written client.Statement, stm
 		return 0, nil, err
 	}
 	defer answer.Body.Close()
-	rows, guard, err := exportAnswer(answer, stmt, format, sheet)
+	rows, guard, err := exportAnswer(answer, stmt, format, sheet, codec)
 	warnings = slices.Concat(answer.Warnings(), answer.ExportWarnings(), guard.Warnings())
 	if sheet != nil && sheet.Excel {
 		warnings = WithoutUTCWarning(warnings)
@@ -102,7 +106,7 @@ func copiedQuery(text string, stmt *ast.CopyTo) (string, error) {
 }
 
 // exportAnswer writes the file. A CSV has a guard against formulas unless the option excel is given.
-func exportAnswer(answer *client.Answer, stmt *ast.CopyTo, format tabular.Format, sheet *rowtext.Sheet) (rows int64, guard *tabular.Guard, err error) {
+func exportAnswer(answer *client.Answer, stmt *ast.CopyTo, format tabular.Format, sheet *rowtext.Sheet, codec tabular.ParquetCodec) (rows int64, guard *tabular.Guard, err error) {
 	isExact := slices.ContainsFunc(stmt.Options, func(o ast.Option) bool { return o.Key.Name == ast.OptionExcel })
 	switch {
 	case sheet != nil:
@@ -124,17 +128,34 @@ func exportAnswer(answer *client.Answer, stmt *ast.CopyTo, format tabular.Format
 		})
 	case format == tabular.NDJSON:
 		rows, err = exportText(stmt.File, func(w io.Writer) (int64, error) { return CopyLines(w, answer.Body) })
+	case format == tabular.Parquet:
+		rows, err = exportRecords(answer, stmt.File, func(s *arrow.Schema) (*tabular.File, error) { return tabular.CreateParquet(stmt.File.Text, codec, s) })
 	default:
 		rows, err = exportRecords(answer, stmt.File, func(s *arrow.Schema) (*tabular.File, error) { return tabular.Create(stmt.File.Text, tabular.Auto, s) })
 	}
 	return rows, guard, err
 }
 
+// codecOf returns that of the option compression, or else the default.
+func codecOf(stmt *ast.CopyTo, format tabular.Format) (codec tabular.ParquetCodec, _ error) {
+	for _, o := range stmt.Options {
+		switch {
+		case o.Key.Name != ast.OptionCompression:
+		case format == tabular.Parquet:
+			return tabular.ParquetCodecNamed(o.Value, o.At)
+		default:
+			return codec, diag.New(diag.Invalid, o.At, "compression is an option of .parquet, not of %s", stmt.File.Text).
+				WithHint("to compress another file, add .gz or .zst to its name")
+		}
+	}
+	return codec, nil
+}
+
 // sheetOf returns the CSV dialect that the options and file name select. It returns nil for default CSV and for other formats.
 func sheetOf(ctx context.Context, c *client.Client, base string, stmt *ast.CopyTo, format tabular.Format, zone *calendar.Zone) (*rowtext.Sheet, error) {
 	sheet := &rowtext.Sheet{}
 	for _, o := range stmt.Options {
-		if format != tabular.CSV && o.Key.Name != optionTimezone {
+		if format != tabular.CSV && o.Key.Name != optionTimezone && o.Key.Name != ast.OptionCompression {
 			return nil, diag.New(diag.Invalid, o.At, "%s is an option of .csv, not of %s", o.Key.Name, stmt.File.Text).WithHint("name the file .csv, or leave WITH out")
 		}
 		if err := setSheet(sheet, o); err != nil {

@@ -16,6 +16,7 @@ import (
 // lists of texts. So the first page of texts settles their encoding.
 type column struct {
 	*layout
+	codec       Codec
 	compressing *tasks
 	settled     settledEncoding // outlasts the row group
 
@@ -36,8 +37,8 @@ const (
 	alwaysCoded // only groupBytes then bounds a dictionary
 )
 
-func newColumn(l *layout, compressing *tasks) column {
-	c := column{layout: l, compressing: compressing}
+func newColumn(l *layout, codec Codec, compressing *tasks) column {
+	c := column{layout: l, codec: codec, compressing: compressing}
 	switch {
 	case l.physical == parquet.Types.Boolean:
 		c.settled = alwaysPlain
@@ -49,7 +50,7 @@ func newColumn(l *layout, compressing *tasks) column {
 
 // next returns the column's chunk in the next row group.
 func (c *column) next() column {
-	return column{layout: c.layout, compressing: c.compressing, settled: c.settled}
+	return column{layout: c.layout, codec: c.codec, compressing: c.compressing, settled: c.settled}
 }
 
 func (c *column) hasTexts() bool { return c.physical == parquet.Types.ByteArray }
@@ -103,12 +104,13 @@ func (c *column) endDictionary() {
 		dictionaries.Put(d)
 	} else {
 		c.endPage()
-		p, l := &page{isDictionary: true, encoding: parquet.Encodings.Plain, count: len(d.entries)}, c.layout
+		p := &page{isDictionary: true, encoding: parquet.Encodings.Plain, count: len(d.entries)}
+		l, codec := c.layout, c.codec
 		c.pages = slices.Insert(c.pages, 0, p)
 		c.compressing.start(p.count >= parallelRows, func() error {
 			defer dictionaries.Put(d)
 			p.bounds = l.boundsOf(d.plain)
-			return p.compress(nil, d.plain)
+			return p.compress(nil, d.plain, codec)
 		})
 	}
 	c.dictionary = nil
@@ -116,7 +118,7 @@ func (c *column) endDictionary() {
 
 // endPage has the open page encoded, if there is one.
 func (c *column) endPage() {
-	d, l := c.open, c.layout
+	d, l, codec := c.open, c.layout, c.codec
 	if d == nil {
 		return
 	}
@@ -134,7 +136,7 @@ func (c *column) endPage() {
 	c.pages = append(c.pages, p)
 	c.compressing.start(d.isFull(), func() error {
 		defer drafts.Put(d)
-		return p.encode(d, l)
+		return p.encode(d, l, codec)
 	})
 }
 

@@ -1,7 +1,6 @@
 package parquetout
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"math"
@@ -9,7 +8,6 @@ import (
 	"sync"
 
 	"github.com/apache/arrow/go/v17/parquet"
-	"github.com/klauspost/compress/zstd"
 
 	"github.com/musterdb/muster/engine/internal/recycle"
 )
@@ -51,7 +49,7 @@ type page struct {
 	bounds       bounds // of its plain values
 }
 
-func (p *page) encode(d *draft, l *layout) error {
+func (p *page) encode(d *draft, l *layout, codec Codec) error {
 	if l.isList {
 		d.packed = appendLevels(d.packed, d.repetition, 1)
 	}
@@ -66,9 +64,9 @@ func (p *page) encode(d *draft, l *layout) error {
 	case l.physical == parquet.Types.Boolean:
 		d.packed = appendPacked(d.packed, d.plain, 1)
 	default:
-		return p.compress(d.packed, d.plain)
+		return p.compress(d.packed, d.plain, codec)
 	}
-	return p.compress(d.packed[:levels], d.packed[levels:])
+	return p.compress(d.packed[:levels], d.packed[levels:], codec)
 }
 
 // appendLevels appends levels, prefixed with their length in bytes.
@@ -79,46 +77,19 @@ func appendLevels(dst, levels []uint8, highest uint8) []byte {
 	return dst
 }
 
-// compressor is a zstd encoder with its output. Building one costs more than compressing a page.
-type compressor struct {
-	zstd *zstd.Encoder
-	out  bytes.Buffer
-}
-
-var compressors = sync.Pool{New: func() any {
-	// Only options that are out of range fail.
-	encoder, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithAllLitEntropyCompression(true),
-		zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(pageBytes), zstd.WithEncoderCRC(false), zstd.WithZeroFrames(true))
-	return &compressor{zstd: encoder}
-}}
-
-// ownBlockBytes is the size from which levels get a block of their own, and so do not share an entropy code with the values.
-const ownBlockBytes = 512
-
 // compress makes the page of its encoded parts.
-func (p *page) compress(levels, values []byte) error {
+func (p *page) compress(levels, values []byte, codec Codec) error {
 	size := len(levels) + len(values)
 	if size > math.MaxInt32/2 {
 		return errors.New("a page of Parquet would have more than 1 GiB; write records of fewer rows")
 	}
 	c := compressors.Get().(*compressor)
 	defer compressors.Put(c)
-	c.out.Reset()
-	c.zstd.ResetContentSize(&c.out, int64(size))
-	_, err := c.zstd.Write(levels)
-	if err == nil && len(levels) >= ownBlockBytes {
-		err = c.zstd.Flush()
-	}
-	if err == nil {
-		_, err = c.zstd.Write(values)
-	}
-	if err == nil {
-		err = c.zstd.Close()
-	}
-	header := p.header(size, c.out.Len())
+	body, err := c.compress(levels, values, codec)
+	header := p.header(size, len(body))
 	p.uncompressed = len(header) + size
-	p.stored = recycle.Dirty[byte](len(header) + c.out.Len())
-	copy(p.stored[copy(p.stored, header):], c.out.Bytes())
+	p.stored = recycle.Dirty[byte](len(header) + len(body))
+	copy(p.stored[copy(p.stored, header):], body)
 	return err
 }
 

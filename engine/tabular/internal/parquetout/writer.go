@@ -1,8 +1,8 @@
 // Package parquetout writes Arrow records as a Parquet file.
 //
-// It uses only what every reader knows: data pages of version 1, plain values or a dictionary, and zstd. Arrow's library declares the
-// schema and writes the footer. The pages are made here, because the library's encoders box each value, build a compressor for each
-// page, and cannot discard a dictionary.
+// It uses only what every reader knows: data pages of version 1, plain values or a dictionary, and Snappy or zstd. Arrow's library
+// declares the schema and writes the footer. The pages are made here, because the library's encoders box each value, build a compressor
+// for each page, and cannot discard a dictionary.
 //
 // The columns of a record are encoded side by side, and full pages are compressed in the background. The bytes of a file do not depend
 // on how many cores took part.
@@ -16,7 +16,6 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/parquet"
-	"github.com/apache/arrow/go/v17/parquet/compress"
 	"github.com/apache/arrow/go/v17/parquet/metadata"
 )
 
@@ -60,15 +59,15 @@ func (o *output) write(b []byte) {
 }
 
 // NewWriter begins a file. notes go into its footer.
-func NewWriter(to io.Writer, s *arrow.Schema, notes metadata.KeyValueMetadata) (*Writer, error) {
+func NewWriter(to io.Writer, s *arrow.Schema, notes metadata.KeyValueMetadata, codec Codec) (*Writer, error) {
 	declared, err := Schema(s)
 	if err != nil {
 		return nil, err
 	}
-	props := parquet.NewWriterProperties(parquet.WithCompression(compress.Codecs.Zstd), parquet.WithCreatedBy(createdBy))
+	props := parquet.NewWriterProperties(parquet.WithCompression(codec.inFooter()), parquet.WithCreatedBy(createdBy))
 	w := &Writer{out: output{w: to}, footer: metadata.NewFileMetadataBuilder(declared, props, notes)}
 	for i, f := range s.Fields() {
-		w.columns = append(w.columns, newColumn(newLayout(f, declared.Column(i)), &w.compressing))
+		w.columns = append(w.columns, newColumn(newLayout(f, declared.Column(i)), codec, &w.compressing))
 	}
 	w.out.write([]byte(magic))
 	return w, w.out.err
