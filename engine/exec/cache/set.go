@@ -2,7 +2,6 @@ package cache
 
 import (
 	"sync"
-	"sync/atomic"
 
 	"github.com/zeebo/xxh3"
 
@@ -31,18 +30,12 @@ type Edge struct {
 // Set is the entries of one shard. A nil Set keeps nothing.
 type Set struct {
 	store *Store
+	seed  uint64 // of its hashes in the store's askings
 
 	mu      sync.RWMutex
 	entries map[string]*Entry
 	closed  bool
-
-	// seen counts how often predicates without an entry were asked, by hash. Others that fall on the same place take it
-	// over, so that only what is asked again within a while gets an entry. Nil until something was asked: many shards of
-	// small bases never are.
-	seen atomic.Pointer[[places]atomic.Uint64]
 }
-
-const places = 128
 
 // Find returns the entry of a predicate, or nil if it has none yet. Every call is one asking.
 func (s *Set) Find(q *Predicate) *Entry {
@@ -52,26 +45,10 @@ func (s *Set) Find(q *Predicate) *Entry {
 	if l := s.Peek(q); l != nil {
 		return l
 	}
-	h := xxh3.HashString(q.Key) &^ 0xff
-	place := &s.counts()[h>>8%places]
-	was := place.Load()
-	if was&^0xff != h {
-		was = h
-	}
-	if was&0xff+1 < uint64(s.store.Askings) {
-		place.Store(was + 1)
+	if !s.store.askings().reaches(xxh3.HashStringSeed(q.Key, s.seed), s.store.Askings) {
 		return nil
 	}
-	place.Store(0)
 	return s.add(q)
-}
-
-// counts returns seen, made if need be.
-func (s *Set) counts() *[places]atomic.Uint64 {
-	if s.seen.Load() == nil {
-		s.seen.CompareAndSwap(nil, new([places]atomic.Uint64))
-	}
-	return s.seen.Load()
 }
 
 // Peek returns the entry of a predicate if it has one, and does not count as an asking.

@@ -17,6 +17,9 @@ type Store struct {
 	budget int64
 	used   atomic.Int64
 
+	askings func() *askings // made by the first
+	sets    atomic.Uint64
+
 	mu   sync.Mutex
 	ring []*Entry // all entries; hand points at the one that is looked at next when memory is needed
 	hand int
@@ -39,7 +42,7 @@ type Stats struct {
 
 // NewStore returns a store of entries in memory of the allocator. A budget of 0 or less keeps nothing.
 func NewStore(alloc *slab.Allocator, budget int64) *Store {
-	return &Store{Askings: 3, alloc: alloc, budget: budget}
+	return &Store{Askings: 3, alloc: alloc, budget: budget, askings: sync.OnceValue(func() *askings { return new(askings) })}
 }
 
 // Stats returns what the store has done and holds; of a nil store nothing.
@@ -60,7 +63,7 @@ func (s *Store) Set() *Set {
 	if s == nil || s.budget <= 0 {
 		return nil
 	}
-	return &Set{store: s, entries: map[string]*Entry{}}
+	return &Set{store: s, seed: s.sets.Add(1), entries: map[string]*Entry{}}
 }
 
 // reserve counts bytes, and has entries go that were not asked for the longest time if they are too many. It returns
