@@ -6,8 +6,8 @@ import (
 	"github.com/musterdb/muster/storage/kernel"
 )
 
-// compileCountFilter compiles the condition of count(*) FILTER (WHERE …) if it reads one stored column, and otherwise
-// returns nil. Scanning the stored form is much cheaper than building vectors.
+// compileCountFilter compiles the condition of count(*) FILTER (WHERE …) as COUNT does, and returns nil for any other aggregate.
+// That scans the stored form, which is cheaper than building vectors.
 func (c compiler) compileCountFilter(t *plan.Total) (*eval.Condition, error) {
 	filtered, ok := t.X.(*plan.Case)
 	if t.Fn != plan.TotalCount || !ok || len(filtered.Whens) != 1 {
@@ -18,13 +18,6 @@ func (c compiler) compileCountFilter(t *plan.Total) (*eval.Condition, error) {
 	otherwise, isConstToo := filtered.Else.(*plan.Const)
 	othersAreNull := filtered.Else == nil || isConstToo && otherwise.Value.Null()
 	if !isConst || then.Value.Null() || !othersAreNull {
-		return nil, nil
-	}
-	column, ok := eval.OnlyColumn(when.Cond)
-	if !ok {
-		return nil, nil
-	}
-	if _, isStored := c.Column(column); !isStored {
 		return nil, nil
 	}
 	return c.Condition(when.Cond, false)
