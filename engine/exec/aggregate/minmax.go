@@ -1,14 +1,12 @@
 package aggregate
 
 import (
-	"strings"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/engine/scalar"
-	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -21,6 +19,9 @@ func newMinMax(t *plan.Total, sign int) aggregator {
 	}
 	if e.inputType.Quotient {
 		return &quotientMinMax{minMax: e}
+	}
+	if e.inputType.Kind == schema.KindText {
+		return &textMinMax{inputType: e.inputType, sign: sign}
 	}
 	return &e
 }
@@ -53,17 +54,6 @@ func (e *minMax) add(slot int32, v scalar.Value) int64 {
 	}
 	growth := int64(len(v.S) - len(b.S))
 	*b = v
-	return max(growth, 0)
-}
-
-// addText copies the text only if it becomes the slot's best value.
-func (e *minMax) addText(slot int32, s []byte) int64 {
-	b := &e.best[slot]
-	if !b.Null() && strings.Compare(text.String(s), b.S)*e.sign <= 0 {
-		return 0
-	}
-	growth := int64(len(s) - len(b.S))
-	*b = scalar.Text(string(s))
 	return max(growth, 0)
 }
 

@@ -49,6 +49,8 @@ func recycleStates(agg aggregator) {
 	case *wordMinMax:
 		recycle.Free(&y.ranks)
 		recycle.Free(&y.worst)
+	case *textMinMax:
+		recycle.Free(&y.places)
 	case *quotientSum:
 		recycle.Free(&y.sums)
 	case *sum:

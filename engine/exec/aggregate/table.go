@@ -263,18 +263,12 @@ func (t *Table) AddText(i int, slot int32, text []byte) error {
 		y.n[slot]++
 	case *textDistinct:
 		growth = y.addText(slot, text)
-	case *minMax:
+	case *textMinMax:
 		growth = y.addText(slot, text)
 	case *percentile:
 		growth = y.addText(slot, text)
 	}
 	return t.chargeAggregate(i, growth)
-}
-
-// BestText returns what a slot has so far for aggregate i, a min or a max of TEXTs. It returns false if it has nothing. The text is read only.
-func (t *Table) BestText(i int, slot int32) (string, bool) {
-	best := &t.aggregators[i].(*minMax).best[slot]
-	return best.S, !best.Null()
 }
 
 // InternDistinct interns a batch of texts for aggregate i, which must satisfy CountsTexts.

@@ -7,7 +7,6 @@ import (
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/scan"
-	"github.com/musterdb/muster/engine/scalar/text"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
@@ -87,8 +86,8 @@ func (f *aggregateInput) addBetterTexts(g *grouper, v *vector.Vector, rows []uin
 	for subset := range slices.Chunk(rows, len(buf)) {
 		for i, code := range v.TextCodes(&buf, subset) {
 			slot := slots[subset[i]]
-			best, hasBest := g.table.BestText(f.aggIndex, slot)
-			if hasBest && sign*vector.CompareText(v.Dict, int(code), text.Bytes(best), &g.text) <= 0 {
+			best := g.table.BestText(f.aggIndex, slot)
+			if best != nil && sign*vector.CompareText(v.Dict, int(code), best, &g.text) <= 0 {
 				continue
 			}
 			g.key = vector.AppendText(g.key[:0], v.Dict, int(code), &g.text)

@@ -82,27 +82,39 @@ func (r *groupResults) readAtOnce(table *aggregate.Table, x plan.Expr) (values, 
 	t := x.Type()
 	switch x := x.(type) {
 	case *plan.TotalRef:
+		if table.HasBestTexts(x.Index) {
+			texts := make([][]byte, len(r.slots))
+			for row, slot := range r.slots {
+				texts[row] = table.BestText(x.Index, slot)
+			}
+			return r.ofTexts(texts), true
+		}
 		if table.ResultWords(x.Index, r.slots, &r.words) && r.words.Scale <= schema.MaxScale {
 			t.Scale = r.words.Scale
 			return r.ofWords(t), true
 		}
 	case *plan.GroupRef:
 		if t.Kind == schema.KindText {
-			texts := &listedTexts{make([][]byte, len(r.slots))}
-			table.ValueTexts(x.Index, r.slots, texts.texts)
-			valid := r.e.allBits(len(r.slots))
-			for row, text := range texts.texts {
-				if text == nil {
-					clearBit(valid, row)
-				}
-			}
-			return r.e.ofTexts(texts, allRows[:len(r.slots)], valid), true
+			texts := make([][]byte, len(r.slots))
+			table.ValueTexts(x.Index, r.slots, texts)
+			return r.ofTexts(texts), true
 		}
 		if hasOrderedWords(t) && t.Scale <= schema.MaxScale && table.ValueWords(x.Index, r.slots, &r.words) {
 			return r.ofWords(t), true
 		}
 	}
 	return values{}, false
+}
+
+// ofTexts takes nil for null.
+func (r *groupResults) ofTexts(texts [][]byte) values {
+	valid := r.e.allBits(len(texts))
+	for row, text := range texts {
+		if text == nil {
+			clearBit(valid, row)
+		}
+	}
+	return r.e.ofTexts(&listedTexts{texts}, allRows[:len(texts)], valid)
 }
 
 // ofWords returns a copy of the words at hand.
