@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"sort"
+	"sync"
 
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/calendar"
@@ -169,7 +170,8 @@ func (c *compiler) in(x *plan.In) (test, error) {
 		return nil, err
 	}
 	v = c.lift(v, kindAmong(x.Values))
-	has := c.member(x)
+	// A condition is compiled for each shard, often only as the fallback of its vectors, and its list may be long.
+	member := sync.OnceValue(func() func(Value) bool { return c.member(x) })
 	miss := False
 	if x.HasNull {
 		miss = Unknown
@@ -184,7 +186,7 @@ func (c *compiler) in(x *plan.In) (test, error) {
 			return False, nil
 		case got.Null():
 			return Unknown, nil
-		case has(got):
+		case member()(got):
 			return True, nil
 		}
 		return miss, nil
