@@ -37,8 +37,19 @@ type victim struct {
 }
 
 func compareVictims(a, b victim) int {
-	return cmp.Or(cmp.Compare(a.slot, b.slot), cmp.Compare(a.row, b.row), cmp.Compare(a.ms, b.ms), cmp.Compare(a.hash, b.hash))
+	switch {
+	case a.slot != b.slot:
+		return a.slot - b.slot
+	case a.row != b.row:
+		return int(a.row) - int(b.row)
+	case a.ms != b.ms:
+		return cmp.Compare(a.ms, b.ms)
+	}
+	return cmp.Compare(a.hash, b.hash)
 }
+
+// momentOf orders events by their row, and then by their time, which is below MaxTime.
+func momentOf(row uint16, ms int64) uint64 { return uint64(row)<<48 | uint64(ms) }
 
 // lostEvent is an event that was removed.
 type lostEvent struct {
@@ -76,7 +87,7 @@ func (tx *Tx) removeFrom(d *draft, r *Removal, elements []uint32) int {
 	}
 	slices.SortFunc(victims, compareVictims)
 	victims = joinEqual(victims)
-	var lost []lostEvent
+	lost := make([]lostEvent, 0, len(elements))
 	for end := len(victims); end > 0; { // from the last block on: removing moves those behind
 		from := end - 1
 		for from > 0 && victims[from-1].slot == victims[end-1].slot {
@@ -143,7 +154,7 @@ func joinEqual(sorted []victim) []victim {
 // removeIn removes victims of one block and appends them to lost.
 func (tx *Tx) removeIn(d *draft, victims []victim, byID bool, lost []lostEvent) []lostEvent {
 	h := d.blocks[victims[0].slot].h
-	found := h.among(victims)
+	found, suspects := h.among(victims)
 	if len(found) == 0 {
 		return lost
 	}
@@ -156,14 +167,14 @@ func (tx *Tx) removeIn(d *draft, victims []victim, byID bool, lost []lostEvent) 
 		}
 	}
 	keep := make([]uint32, 0, h.n)
-	rows := h.rows()
 	for e := range h.n {
 		if len(found) > 0 && found[0] == e {
-			v := victim{slot: victims[0].slot, row: rows[e], ms: Block{h}.Time(int(e)), hash: sums[0]}
-			found, sums = found[1:], sums[1:]
-			if i, ok := slices.BinarySearchFunc(victims, v, compareVictims); ok && victims[i].n > 0 {
-				victims[i].n--
-				lost = append(lost, lostEvent{v.row, v.ms, v.hash, Block{h}.Serial(int(e))})
+			alike, hash := suspects[0], sums[0]
+			found, suspects, sums = found[1:], suspects[1:], sums[1:]
+			i, ok := slices.BinarySearchFunc(alike, hash, func(v victim, hash uint64) int { return cmp.Compare(v.hash, hash) })
+			if ok && alike[i].n > 0 {
+				alike[i].n--
+				lost = append(lost, lostEvent{alike[i].row, alike[i].ms, hash, Block{h}.Serial(int(e))})
 				continue
 			}
 		}
@@ -175,24 +186,31 @@ func (tx *Tx) removeIn(d *draft, victims []victim, byID bool, lost []lostEvent) 
 	return lost
 }
 
-// among returns the events of a block that have row and time of one of the victims, which are sorted.
-func (h *header) among(victims []victim) []uint32 {
+// among returns the events of a block that have the row and the time of some victims, which are sorted. suspects has those victims for
+// each event.
+func (h *header) among(victims []victim) (events []uint32, suspects [][]victim) {
 	var asked [chunkRows / 64]uint64
-	for _, v := range victims {
+	moments := make([]uint64, 0, len(victims))
+	starts := make([]int, 0, len(victims)+1) // of the victims of each moment
+	for i, v := range victims {
 		asked[v.row>>6] |= 1 << (v.row & 63)
+		if moment := momentOf(v.row, v.ms); i == 0 || moment != moments[len(moments)-1] {
+			moments = append(moments, moment)
+			starts = append(starts, i)
+		}
 	}
-	var out []uint32
+	starts = append(starts, len(victims))
+	events, suspects = make([]uint32, 0, len(victims)), make([][]victim, 0, len(victims))
 	for e, r := range h.rows() {
 		if asked[r>>6]>>(r&63)&1 == 0 {
 			continue
 		}
-		v := victim{slot: victims[0].slot, row: r, ms: Block{h}.Time(e)} // hash 0 is before all of its row and time
-		i, ok := slices.BinarySearchFunc(victims, v, compareVictims)
-		if ok || i < len(victims) && victims[i].row == r && victims[i].ms == v.ms {
-			out = append(out, uint32(e))
+		if i, ok := slices.BinarySearch(moments, momentOf(r, Block{h}.Time(e))); ok {
+			events = append(events, uint32(e))
+			suspects = append(suspects, victims[starts[i]:starts[i+1]])
 		}
 	}
-	return out
+	return events, suspects
 }
 
 // liveFewer takes removed events out of the draft's lifetime columns. Rows that lost their last event have
@@ -234,11 +252,10 @@ func (d *draft) lasts(ops []lifeOp, rows *[chunkRows / 64]uint64) []lifeOp {
 			}
 		}
 		for _, r := range h.rows() { // not in the map's order
-			if ms, ok := at[r]; ok {
-				delete(at, r)
+			if rows[r>>6]>>(r&63)&1 != 0 {
 				rows[r>>6] &^= 1 << (r & 63)
 				left--
-				ops = append(ops, lifeOp{ms: ms, row: r, exact: true})
+				ops = append(ops, lifeOp{ms: at[r], row: r, exact: true})
 			}
 		}
 	}
