@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -102,7 +103,7 @@ func (c Config) appendPlain(b *array.RecordBuilder, r *rand.Rand, i, country int
 	text := func(col int, v string) { b.Field(col).(*array.StringBuilder).Append(v) }
 	appendID(b.Field(0).(*array.StringBuilder), c.contactID(i))
 	text(1, countries[country])
-	text(2, cities[zipfCity.Draw(r)])
+	text(2, cities()[zipfCity().Draw(r)])
 	text(3, draw.Pick(r, plans))
 	if g := draw.Pick(r, genders); g == "" {
 		b.Field(4).AppendNull()
@@ -194,9 +195,9 @@ func appendID(to *array.StringBuilder, id int64) {
 	to.BinaryBuilder.Append(strconv.AppendInt(buf[:0], id, 10))
 }
 
-// The names of values that are drawn by their rank.
+// The names of values that are drawn by their rank. Long lists wait for their first use, or they would delay every start of muster.
 var (
-	cities     = named("city_", 5000, 4)
+	cities     = sync.OnceValue(func() []string { return named("city_", 5000, 4) })
 	tags       = named("tag_", 200, 3)
 	lists      = named("list_", 25, 2)
 	categories = named("cat_", 30, 2)

@@ -8,6 +8,7 @@ package gen
 
 import (
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -106,7 +107,7 @@ var EventTypes = []struct {
 
 var (
 	zipfCountry  = draw.NewZipf(len(countries), 1.1)
-	zipfCity     = draw.NewZipf(len(cities), 0.8)
+	zipfCity     = sync.OnceValue(func() *draw.Zipf { return draw.NewZipf(len(cities()), 0.8) })
 	zipfOrders   = draw.NewZipf(60, 1.5)
 	zipfTag      = draw.NewZipf(len(tags), 0.5)
 	zipfCategory = draw.NewZipf(len(categories), 0.7)

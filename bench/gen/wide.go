@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -71,7 +72,7 @@ const (
 )
 
 var (
-	zipfProduct  = draw.NewZipf(products, 1)
+	zipfProduct  = sync.OnceValue(func() *draw.Zipf { return draw.NewZipf(products, 1) })
 	departments  = []string{"shoes", "shirts", "bags", "coats", "toys", "garden", "kitchen", "beauty", "books", "audio"}
 	productWords = []string{"red", "blue", "classic", "slim", "organic", "wool", "leather", "summer", "winter", "kids", "sport", "linen", "travel"}
 	platforms    = []string{"Windows NT 10.0; Win64; x64", "Macintosh; Intel Mac OS X 10_15_7", "iPhone; CPU iPhone OS 18_1 like Mac OS X", "Linux; Android 14; K"}
@@ -229,7 +230,7 @@ func (d *wideDraw) add(t int, e *wideEvent) {
 func (d *wideDraw) session(e wideEvent) {
 	buys := d.r.IntN(100) < 50
 	for range 1 + d.r.IntN(8) {
-		e.product = zipfProduct.Draw(d.r)
+		e.product = zipfProduct().Draw(d.r)
 		d.add(pageView, &e)
 		interest := d.r.IntN(100)
 		if interest < 40 {

@@ -59,7 +59,6 @@ func (benchCmd) Help() string {
 
 // Run measures and prints.
 func (c *benchCmd) Run(ctx context.Context, to streams) error {
-	node.TuneCollector()
 	var said strings.Builder
 	to.out = io.MultiWriter(to.out, &said)
 	chart := &bench.Chart{Title: "Median time from text to answer, " + humanize.Comma(int64(c.Contacts)) + " contacts"}

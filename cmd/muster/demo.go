@@ -69,7 +69,6 @@ func (c *demoCmd) Run(ctx context.Context, io streams) (err error) {
 		return err
 	}
 	defer listener.Close()
-	node.TuneCollector()
 	var nodes demoNodes
 	defer func() { err = errors.Join(err, nodes.close()) }()
 	if err := nodes.start(ctx, io, c.Nodes, node.Config{TriggerGuard: guard, Leaves: usualLeaves << 20}, listener); err != nil {

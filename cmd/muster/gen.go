@@ -12,7 +12,6 @@ import (
 	"github.com/google/renameio/v2"
 
 	"github.com/musterdb/muster/bench/gen"
-	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/engine/tabular"
 )
@@ -61,7 +60,6 @@ func (c *genCmd) Run(ctx context.Context, io streams) error {
 	if c.Contacts < 1 {
 		return usagef("--contacts must be at least 1")
 	}
-	node.TuneCollector()
 	cfg := gen.Config{Seed: c.Seed, Contacts: c.Contacts, Clock: clock, Plain: c.Plain, Wide: c.Wide, EventsPerContact: int(c.Events)}
 	ext := "." + c.Format
 	if c.Compress != "none" {

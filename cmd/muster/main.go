@@ -15,6 +15,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/musterdb/muster/cluster/client"
+	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/cmd/internal/session"
 )
@@ -74,6 +75,10 @@ func run(ctx context.Context, args []string, io streams) int {
 	}
 	if args[0] == "--version" {
 		args = append([]string{"version"}, args[1:]...)
+	}
+	// This comes first, because reading the command line would cause several collections. serve needs its limit of memory for it.
+	if args[0] != "serve" {
+		node.TuneCollector()
 	}
 	code := runCommand(ctx, args, io)
 	if code == exitUsage && args[0] == "serve" {

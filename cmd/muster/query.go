@@ -8,7 +8,6 @@ import (
 	"os"
 	"strings"
 
-	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cmd/internal/session"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/calendar"
@@ -65,7 +64,6 @@ func (c *queryCmd) Run(ctx context.Context, io streams) error {
 	if err != nil {
 		return err
 	}
-	node.TuneCollector() // the blocks of a COPY are garbage as soon as they are sent
 	s := &session.Session{Client: server, Base: c.Base, Format: c.wire(), Notes: io.err, Terminal: io.terminal, Params: c.params(), Timezone: c.Timezone}
 	s.Rows, s.Watch = c.rows(s, out), c.watch(s, out, io)
 	if err := s.Script(ctx, text); err != nil {
