@@ -91,8 +91,8 @@ func (b *binder) call(x *ast.Call) (plan.Expr, error) {
 	case plan.FnRegexpReplace:
 		return b.regexpReplace(x, args)
 	case plan.FnRound:
-		if RoundedCast(x) != nil && args[0].E.Type().Kind == schema.KindFloat && !b.inMapping() {
-			args[0].E = asNumeric(args[0].E)
+		if RoundedCast(x) != nil && !b.inMapping() {
+			return b.roundedCast(x, args)
 		}
 	}
 	return b.musterCall(x, args)

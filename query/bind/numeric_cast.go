@@ -46,8 +46,8 @@ func followCastNumeric(b *binder, e plan.Expr) {
 	}
 }
 
-// RoundedCast returns the cast of round(CAST(x AS DECIMAL), n), which is how SQL makes a number with n decimals of a FLOAT. That result
-// is exact, so that arithmetic on it is too. It returns nil for any other expression.
+// RoundedCast returns the cast of round(CAST(x AS DECIMAL), n), which is how SQL makes a number with n decimals of any other. That
+// result is exact, so that arithmetic on it is too. It returns nil for any other expression.
 func RoundedCast(x ast.Expr) *ast.TryCast {
 	call := ast.CallOf(x, "round")
 	if call == nil || len(call.Args) != 2 {
@@ -60,12 +60,28 @@ func RoundedCast(x ast.Expr) *ast.TryCast {
 	return cast
 }
 
+// roundedCast binds a call that has a RoundedCast.
+func (b *binder) roundedCast(x *ast.Call, args []operand) (plan.Expr, error) {
+	if args[0].E.Type().Kind == schema.KindFloat {
+		args[0].E = asNumeric(args[0].E)
+	}
+	rounded, err := b.musterCall(x, args)
+	if err != nil || rounded.Type().Kind != schema.KindInt {
+		return rounded, err
+	}
+	return withDecimalsOfRound(rounded, args[1].E), nil
+}
+
+func withDecimalsOfRound(rounded, decimals plan.Expr) plan.Expr {
+	scale := max(decimals.(*plan.Const).Value.I, 0)
+	return &plan.Cast{X: rounded, T: plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: uint8(scale)}}, Strict: true}
+}
+
 // withRoundedDecimals returns round(x::numeric, n) as a DECIMAL with n decimals, and any other value as it is.
 func (b *binder) withRoundedDecimals(e plan.Expr) plan.Expr {
 	call, ok := e.(*plan.Call)
 	if !ok || call.Fn != plan.FnRound || len(call.Args) != 2 || b.sqlType(e) != castNumeric {
 		return e
 	}
-	decimals := max(call.Args[1].(*plan.Const).Value.I, 0)
-	return &plan.Cast{X: e, T: plan.Type{Type: schema.Type{Kind: schema.KindDecimal, Scale: uint8(decimals)}}, Strict: true}
+	return withDecimalsOfRound(e, call.Args[1])
 }

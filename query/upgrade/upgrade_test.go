@@ -45,6 +45,7 @@ func TestTextsKeepTheirMeaning(t *testing.T) {
 		{Expression, "concat(a, '-', year(b), concat_ws('', c + 1))", "concat(TRY_CAST(a AS TEXT), '-', year(b), concat_ws('', TRY_CAST(c + 1 AS TEXT)))"},
 		{Expression, "CAST(score * 2 AS INT) = CAST(lower(s) AS INT)", "CAST(CAST(score * 2 AS DECIMAL(0)) AS INT) = CAST(lower(s) AS INT)"},
 		{Expression, "round(CAST(score AS DECIMAL), 1) > round(CAST(s AS DECIMAL(2)), 1)", "round(CAST(score AS DECIMAL) * 1, 1) > round(CAST(s AS DECIMAL(2)), 1)"},
+		{Expression, "round(CAST(length(s) AS DECIMAL), 2)", "round(CAST(length(s) AS DECIMAL) * 1, 2)"},
 		{Expression, "trim(trim(s, 'x')) = 'a'", `regexp_replace(trim(s, 'x'), '^[\pZ\t-\r\x85]+|[\pZ\t-\r\x85]+$', '', 'g') = 'a'`},
 		{Expression, "substring(s, 2, 1) = substring(s, -3)", ""},
 		{Mapping, "(id = substring(s, -3, 2))", "(id = substring(s, CASE WHEN -length(s) > -3 THEN -length(s) ELSE -3 END, 2))"},

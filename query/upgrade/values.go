@@ -34,7 +34,7 @@ func (e *editor) conversion(x ast.Expr) bool {
 			}
 		}
 	}
-	if cast := bind.RoundedCast(x); cast != nil && !hasUnchangedType(cast.X) {
+	if cast := bind.RoundedCast(x); cast != nil {
 		e.insert(cast.At.End, " * 1")
 	}
 	if call := ast.CallOf(x, "trim"); call != nil && len(call.Args) == 1 {
