@@ -34,7 +34,9 @@ type peers struct {
 }
 
 func loadedPeers(t *testing.T, address, zone string, seed uint64) peers {
-	return peers{loadedPostgres(t, address, zone, seed), loadedDuckDB(t, zone, seed)}
+	p := peers{loadedPostgres(t, address, zone, seed), loadedDuckDB(t, zone, seed)}
+	execAll(t, p.postgres, exactSign)
+	return p
 }
 
 // The outcomes of asking the peers and Muster.
@@ -112,7 +114,7 @@ func (c *comparison) compareWithPeers(zone string, ours *pgx.Conn, theirs peers,
 		return agreed
 	}
 	if theirs.agreeByFloats(ours, text, want) {
-		c.Logf("the peers agree only because each divides floats: %s", text)
+		c.Logf("the peers agree only because each computes with floats: %s", text)
 		return agreedByFloats
 	}
 	c.Errorf("in %s: %s\n Muster: %s %v\n  peers: %s", zone, text, got, err, want)
@@ -122,16 +124,23 @@ func (c *comparison) compareWithPeers(zone string, ours *pgx.Conn, theirs peers,
 // floatsOfIntegers matches the functions that PostgreSQL lacks for integers, which it therefore converts to floats.
 var floatsOfIntegers = regexp.MustCompile(`\b(round|ceil|ceiling|floor|trunc|sign)\(`)
 
-// agreeByFloats reports whether the peers have their answer, want, from two unrelated accidents. In ceil(age) / 4, DuckDB has a float
-// because all its quotients are floats, and PostgreSQL because its ceil takes no integer. Muster's quotient is exact. Both must hold:
-//   - If Muster divides floats, it has the peers' answer.
+// exactSign is PostgreSQL's sign with an exact result, as Muster and DuckDB have it.
+const exactSign = "CREATE FUNCTION pg_temp.exact_sign(x float8) RETURNS numeric LANGUAGE sql RETURN sign(x)"
+
+// agreeByFloats reports whether the peers have their answer, want, only because they compute with floats where Muster is exact. In
+// ceil(age) / 4, DuckDB has a float because all its quotients are floats, and PostgreSQL because its ceil takes no integer. Both must hold:
+//   - If Muster divides floats, or takes floats in those functions, it has the peers' answer.
 //   - If those functions of PostgreSQL keep an integer exact, it has another answer.
 func (p peers) agreeByFloats(ours *pgx.Conn, text, want string) bool {
-	inFloats, err := valuesOf(ours, strings.ReplaceAll(text, " / ", " * 1e0 / "))
-	if err != nil || !sameValues(inFloats, want, asMusterShows) {
+	hasTheirAnswer := func(inFloats string) bool {
+		got, err := valuesOf(ours, inFloats)
+		return err == nil && sameValues(got, want, asMusterShows)
+	}
+	if !hasTheirAnswer(strings.ReplaceAll(text, " / ", " * 1e0 / ")) && !hasTheirAnswer(floatsOfIntegers.ReplaceAllString(text, "${1}(0e0 + ")) {
 		return false
 	}
-	exact, err := valuesOf(p.postgres, floatsOfIntegers.ReplaceAllString(text, "${1}(0::numeric + "))
+	inNumerics := floatsOfIntegers.ReplaceAllString(text, "${1}(0::numeric + ")
+	exact, err := valuesOf(p.postgres, strings.ReplaceAll(inNumerics, "sign(", "pg_temp.exact_sign("))
 	return err == nil && !sameValues(exact, want, exactly)
 }
 
@@ -139,10 +148,12 @@ func TestOnlyAccidentsExcuseADifferenceFromDuckDBAndPostgreSQL(t *testing.T) {
 	theirs := loadedPeers(t, startPostgres(t), recordedZone, recordedSeed)
 	ours := inMustersDialect(t, recordedZone, recordedSeed)
 	for text, isExcused := range map[string]bool{
-		"SELECT (ceil(10) / 4)::int":     true,
-		"SELECT (round(10) / 4)::text":   true,
-		"SELECT (10::float8 / 4)::int":   false,
-		"SELECT (ceil(10) / 4)::int * 0": false,
+		"SELECT (ceil(10) / 4)::int":         true,
+		"SELECT (round(10) / 4)::text":       true,
+		"SELECT (sign(2::float8) / 4)::text": true,
+		"SELECT ceil(1) * 0.1 + 0.2 = 0.3":   true,
+		"SELECT (10::float8 / 4)::int":       false,
+		"SELECT (ceil(10) / 4)::int * 0":     false,
 	} {
 		want, verdict := theirs.ask(text)
 		if verdict != agreed || theirs.agreeByFloats(ours, text, want) != isExcused {
@@ -155,12 +166,13 @@ func TestRoundedNumbersHaveTheirDecimals(t *testing.T) {
 	ours := inMustersDialect(t, recordedZone, recordedSeed)
 	execAll(t, ours, "INSERT INTO contacts (id, score, ltv) VALUES ('x', 10.6, 0.05)")
 	for value, want := range map[string]string{
-		"trunc(round(score::numeric, 1) % 3 * 10)":  "~16",
-		"round(score::numeric, 1) * 3 = 31.8":       "t",
-		"round(score::numeric, 2)":                  "~10.60",
-		"round(greatest(ltv, 0.1), 2)::text":        `"0.10"`,
-		"concat(round(greatest(ltv, 0.1), 2), '!')": `"0.10!"`,
-		"round(score::numeric * 1, 1) * 3":          "~31.799999999999997", // a definition of data format 18
+		"trunc(round(score::numeric, 1) % 3 * 10)":   "~16",
+		"round(score::numeric, 1) * 3 = 31.8":        "t",
+		"round(score::numeric, 2)":                   "~10.60",
+		"coalesce(round(1::numeric, 2), NULL)::text": `"1.00"`,
+		"round(greatest(ltv, 0.1), 2)::text":         `"0.10"`,
+		"concat(round(greatest(ltv, 0.1), 2), '!')":  `"0.10!"`,
+		"round(score::numeric * 1, 1) * 3":           "~31.799999999999997", // a definition of data format 18
 	} {
 		if got, err := valuesOf(ours, "SELECT "+value+" FROM contacts WHERE id = 'x'"); got != rowsMark+" | "+want {
 			t.Errorf("%s: got %s %v, want %s", value, got, err, want)
