@@ -2,12 +2,12 @@ package engine
 
 import (
 	"context"
-	"math/bits"
 
 	"github.com/musterdb/muster/engine/exec/eval"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -40,7 +40,8 @@ type removal struct {
 	emit   func(*change.DeleteEvents) error
 	part   *change.DeleteEvents
 	codes  map[uint32]uint32 // of the part's contacts, by row
-	hashes []uint64
+	events []uint32          // that match in the block at hand
+	hashes []uint64          // of these
 	id     []byte
 }
 
@@ -49,16 +50,14 @@ func (r *removal) begin() {
 }
 
 func (r *removal) add(m eval.Matches) error {
-	r.hashes = r.view.Events.ContentHashes(r.hashes[:0], m.Block)
+	r.events = kernel.AppendRowsFrom(r.events[:0], m.Bits, 0)
+	r.hashes = r.view.Events.ContentHashesOf(r.hashes[:0], m.Block, r.events)
 	rows := m.Block.Rows()
-	for w, word := range m.Bits {
-		for ; word != 0; word &= word - 1 {
-			e := w<<6 + bits.TrailingZeros64(word)
-			r.one(uint32(m.Chunk)<<16|uint32(rows[e]), m.Block.Time(e), r.hashes[e])
-			if r.part.Rows() == MaxRemoval {
-				if err := r.flush(); err != nil {
-					return err
-				}
+	for i, e := range r.events {
+		r.one(uint32(m.Chunk)<<16|uint32(rows[e]), m.Block.Time(int(e)), r.hashes[i])
+		if r.part.Rows() == MaxRemoval {
+			if err := r.flush(); err != nil {
+				return err
 			}
 		}
 	}
