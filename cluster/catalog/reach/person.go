@@ -67,6 +67,7 @@ type lifting struct {
 	medium scalar.Medium
 	until  int64 // the latest time that counts
 	// byName leaves out the SUBSCRIBEs of addresses. Those may be a housemate's, who cannot speak for the person's other addresses.
+	// It also leaves out the opt-ins of a person who is only guessed to have made the refusal.
 	byName bool
 }
 
@@ -106,6 +107,10 @@ func (r *Rules) lifts(f, refusal *tables.Fact, person int64, byName bool) bool {
 	case f.Kind == tables.Subscribe:
 		consented := f.Is(tables.Consenting) && !refusal.Is(tables.OfRows) || f.Is(tables.ConsentingInRows) && refusal.Is(tables.OfRows)
 		return (refusal.Kind != tables.Withdrawal || consented) && (!byName || !f.Is(tables.Guessed)) && speaksForPerson()
+	}
+	// Whoever had the address in Muster's data may have left it by then, so their opt-in elsewhere does not speak for its reader.
+	if byName && refusal.Is(tables.Guessed) {
+		return false
 	}
 	return (refusal.Is(tables.Guessed) || !f.Is(tables.Guessed)) && r.Reaches(f, person)
 }
