@@ -27,7 +27,7 @@ func (r *Rules) Closing(address int64, holders []Holder) (standing []tables.Fact
 		}
 	}
 	for f := range r.Facts(address) {
-		if f.Kind == tables.Deletion && r.record.isDeletedBy(f) {
+		if f.Kind == tables.Deletion && r.record.IsDeletedBy(f) {
 			addAllAgainst(f.Person, f.Medium)
 		}
 	}
@@ -59,7 +59,8 @@ func (r *Rules) Closing(address int64, holders []Holder) (standing []tables.Fact
 	return standing
 }
 
-func (rec Record) isDeletedBy(deletion *tables.Fact) bool {
+// IsDeletedBy says whether a Deletion still holds, because its id has not been used again since.
+func (rec Record) IsDeletedBy(deletion *tables.Fact) bool {
 	since := rec.DeletedSince(deletion.Person)
 	return since != 0 && since <= deletion.Serial
 }

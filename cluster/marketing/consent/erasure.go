@@ -119,6 +119,11 @@ func (d *draft) leftAtAddress(address int64, ids []int64) (left []tables.Fact) {
 				}
 			}
 		}
+		for _, f := range d.row(address) { // a deleted contact keeps its last address
+			if f.Kind == tables.Deletion && slices.Contains(ids, f.Person) && d.record().IsDeletedBy(&f) {
+				holders = append(holders, reach.Holder{Person: f.Person, Medium: f.Medium})
+			}
+		}
 		for _, f := range d.record().On(channel).Closing(address, holders) {
 			if !slices.Contains(ids, f.Person) && (f.Address == address || len(holders) == 0) {
 				continue
