@@ -119,19 +119,24 @@ func (c *crediting) defineLastMessages(claims string) bool {
 	for _, name := range c.namesOfNoCampaign() {
 		namesNoCampaign[name] = true
 	}
-	senders := c.senderTable("message_senders", "mailing", "own_until", "names_campaign")
+	senders := c.senderTable("message_senders", "mailing", "own_until", "names_campaign", "standing")
+	// Of two mails of one instant, a total must take the same for the last as the rows do.
+	var standings map[owner]int
+	if c.mailings[0].kind == kindTotal {
+		standings = c.standingsOfOwners()
+	}
 	for number, m := range c.numbered {
 		for _, s := range m.messageSenders() {
-			c.addOwn(senders, number, []*sender{s}, !namesNoCampaign[s.name])
+			c.addOwn(senders, number, []*sender{s}, !namesNoCampaign[s.name], standings[s.owner])
 		}
 	}
 	if senders.isEmpty() {
 		return false
 	}
-	c.define("messages", "SELECT m.contact, m.time, m.event_type, m.sender_name AS label, c.mailing, c.names_campaign, "+
-		"row_number() OVER (PARTITION BY m.contact ORDER BY m.time) AS arrival %s", c.ownMailsOf(senders, campaign.AllOf(did(c.bounces, ""), c.mayHaveReacted())))
+	c.define("messages", "SELECT m.contact, m.time, m.event_type, m.sender_name AS label, c.mailing, c.names_campaign, c.standing, "+
+		"row_number() OVER (PARTITION BY m.contact ORDER BY m.time, c.standing) AS arrival %s", c.ownMailsOf(senders, campaign.AllOf(did(c.bounces, ""), c.mayHaveReacted())))
 	const ofClaim = "PARTITION BY r.contact, r.time, r.mailing"
-	isLast := fmt.Sprintf("t.time = max(t.time) OVER (%s) AND t.arrival = max(t.arrival) OVER (%[1]s, t.event_type)", ofClaim)
+	isLast := fmt.Sprintf("rank() OVER (%s ORDER BY t.time DESC, t.standing DESC) = 1 AND t.arrival = max(t.arrival) OVER (%[1]s, t.event_type)", ofClaim)
 	if c.mailings[0].kind == kindTotal && !c.lastMailOnly { // an earlier mail has the purchase too
 		isLast = "count(*) OVER (" + ofClaim + ") = 1"
 	}

@@ -334,10 +334,14 @@ func (b *batch) hasPartsOfFlows() bool {
 
 // standings numbers the owners in the order in which they win a tie. In a total all have the same, so that its own mails win each tie.
 func (c *crediting) standings() map[owner]int {
-	standings := map[owner]int{}
 	if c.mailings[0].kind == kindTotal {
-		return standings
+		return nil
 	}
+	return c.standingsOfOwners()
+}
+
+func (c *crediting) standingsOfOwners() map[owner]int {
+	standings := map[owner]int{}
 	for _, m := range c.mailings {
 		standings[m.owner] = 0
 	}
