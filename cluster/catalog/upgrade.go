@@ -132,7 +132,7 @@ var clusterVersions = []clusterVersion{
 			"cluster/marketing/consent/upgrade_person.go", "cluster/marketing/consent/upgrade_record.go",
 			"cluster/marketing/consent/upgrade_report.go", "cluster/marketing/consent/upgrade_unfinished.go",
 			"cluster/marketing/consent/upgrade_withdrawal.go", "cluster/marketing/consent/upgrade_write.go",
-			"cluster/catalog/tables/upgrade_merger.go",
+			"cluster/catalog/tables/upgrade_merger.go", "cluster/node/upgrade_recipients.go",
 		},
 	},
 }
