@@ -43,6 +43,8 @@ func AnswerOf(isYes, isNo bool) Answer {
 type Rows struct {
 	// Yes and No are as in Consent, and leave out the lists, which a shard does not have.
 	Yes, No plan.Expr
+	// Topic identifies the definition of No. It stays the same when a static segment gets other members by a replacement.
+	Topic string
 	// Declines says that a term without a date is false, although a contact without data meets it, as NOT DID optout.
 	Declines plan.Expr
 	// Latest has the terms that read last events, and is null if there are none. Times are those of these events.
@@ -80,6 +82,22 @@ func Topic(no plan.Expr) string {
 		return ""
 	}
 	return strconv.FormatUint(xxh3.HashString(plan.String(no))>>32, 36)
+}
+
+// topicBySegmentNames is Topic without the hidden attributes of static segments, which each replacement changes. It spoils the plan.
+func topicBySegmentNames(terms plan.Expr, sch *schema.Schema) string {
+	named := &plan.And{Terms: []plan.Expr{terms}}
+	plan.Walk(terms, func(part plan.Expr) {
+		member, isMember := part.(*plan.Member)
+		if !isMember {
+			return
+		}
+		if i := slices.IndexFunc(sch.Segments, func(s schema.Segment) bool { return s.Attr == member.Attr }); i >= 0 {
+			named.Terms = append(named.Terms, plan.TextConst(sch.Segments[i].Name))
+			member.Attr = 0
+		}
+	})
+	return Topic(named)
 }
 
 // termKind is what a term means to Rows.
@@ -120,6 +138,7 @@ func bindRows(definition *schema.Segment, address Address, sch *schema.Schema, o
 	if all := terms(requirementTerm, optOutTerm, latestTerm); all != nil {
 		rows.Yes = isTrue(allOf(all...))
 		rows.No = isTrue(&plan.Not{X: allOf(terms(requirementTerm, optOutTerm, latestTerm)...)})
+		rows.Topic = topicBySegmentNames(allOf(terms(requirementTerm, optOutTerm, latestTerm)...), sch)
 	}
 	if optOuts := terms(optOutTerm, listTerm); optOuts != nil {
 		rows.Declines = isTrue(&plan.Not{X: allOf(optOuts...)})

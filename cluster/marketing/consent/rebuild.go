@@ -9,7 +9,6 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/cluster/internal/channelplan"
 )
 
 // A definition, a list, a restore or a crash changes verdicts without a change in any log. A rebuild then computes them all anew.
@@ -138,7 +137,7 @@ func (d *draft) reconcile(v *view, person int64, isRedefined bool) {
 		return
 	}
 	isOfOtherConsent := func(f tables.Fact) bool {
-		isCurrent := f.Topic == v.topic || f.Topic == channelplan.Topic(v.rows.No)
+		isCurrent := f.Topic == v.topic || f.Topic == v.rows.Topic
 		return f.Kind == tables.Withdrawal && f.Person == person && f.Topic != "" && !isCurrent
 	}
 	if slices.ContainsFunc(d.on(v).AgainstAnywhere(person), isOfOtherConsent) {

@@ -2,16 +2,17 @@ package consent
 
 import (
 	"context"
+	"slices"
 
+	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A contact whose consent turns false because a static segment is replaced has withdrawn, as after ALTER SEGMENT. No shard logs that,
-// since the new members are in another hidden attribute. The old one goes with the replacement, so the two are compared before it, and a
-// crash in between mails nobody. A replacement that makes the consent true again ends the withdrawal, as any new definition does
-// (draft.reconcile).
+// Replacing a static segment changes answers as ALTER SEGMENT does: who drops out of a consent has withdrawn, and who joins says yes.
+// No shard logs that, since the new members are in another hidden attribute. The old one goes with the replacement, so the two are
+// compared before it. After a crash in between, repeating the statement gives the same record.
 
 // BeforeReplacement implements node.WriteObserver.
 func (o Observer) BeforeReplacement(ctx context.Context, sch *schema.Schema, present, next schema.AttrID) error {
@@ -28,42 +29,68 @@ type replacementRequest struct{ Present, Next schema.AttrID }
 
 func (q replacementRequest) apply(d *draft, _ *reply) error {
 	for _, v := range d.views {
-		leavers, err := q.leaversOf(d.ctx, v.channel)
-		if err != nil {
+		if err := q.applyOn(d, v); err != nil {
 			return err
-		}
-		for _, r := range leavers {
-			d.addAsLatest(v.withdrawalInRows(r))
-			if err := d.flushIfFull(); err != nil {
-				return err
-			}
-			if len(d.changed) == 0 {
-				d.forgetContacts()
-			}
 		}
 	}
 	return nil
 }
 
-// leaversOf returns the contacts whose answer to a channel the replacement turns from yes to no.
-func (q replacementRequest) leaversOf(ctx context.Context, ch *channel) (leavers []scalar.Recipient, _ error) {
-	if ch.rows.No == nil {
-		return nil, nil
+func (q replacementRequest) applyOn(d *draft, v *view) error {
+	present, next, err := q.answersOf(v.channel)
+	if err != nil || next.No == nil {
+		return err
 	}
-	replaced, err := ch.bindChannel(ch.definition, ch.boundTo) // its plan is changed
+	var leavers, joiners []scalar.Recipient
+	err = v.scanHolders(d.ctx, &plan.And{Terms: []plan.Expr{present.Yes, next.No}}, func(_ string, h holder) { leavers = append(leavers, h.Recipient) })
 	if err != nil {
-		return nil, err
+		return err
+	}
+	// A yes matters only near a withdrawal, and most of a new segment's members have no facts at all.
+	err = v.scanHolders(d.ctx, &plan.And{Terms: []plan.Expr{&plan.Not{X: present.Yes}, next.Yes}}, func(_ string, h holder) {
+		if d.stored.HasChoices(h.Person) || h.Address.Key != 0 && d.stored.HasChoices(h.Address.Key) {
+			joiners = append(joiners, h.Recipient)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	for i, r := range slices.Concat(leavers, joiners) {
+		f := v.withdrawalInRows(r)
+		if i < len(leavers) {
+			d.addAsLatest(f)
+		} else {
+			f.Time = d.timeAsLatest(&f, []int64{r.Person, r.Address.Key})
+			d.addYes(v, f)
+		}
+		if err := d.flushIfFull(); err != nil {
+			return err
+		}
+		if len(d.changed) == 0 {
+			d.forgetContacts()
+		}
+	}
+	return nil
+}
+
+// answersOf returns what a channel's consent says before and after the replacement, or nothing if it does not read the segment.
+func (q replacementRequest) answersOf(ch *channel) (present, next channelplan.Rows, _ error) {
+	replaced, err := ch.bindChannel(ch.definition, ch.boundTo) // its plans are changed
+	if err != nil || replaced.rows.No == nil {
+		return present, next, err
 	}
 	readsSegment := false
-	plan.Walk(replaced.rows.No, func(part plan.Expr) {
+	plan.Walk(&plan.And{Terms: []plan.Expr{replaced.rows.Yes, replaced.rows.No}}, func(part plan.Expr) {
 		if member, ok := part.(*plan.Member); ok && member.Attr == q.Present {
 			member.Attr, readsSegment = q.Next, true
 		}
 	})
 	if !readsSegment {
-		return nil, nil
+		return present, next, nil
 	}
-	turnsToNo := &plan.And{Terms: []plan.Expr{replaced.rows.Yes, replaced.rows.No}}
-	err = ch.scanHolders(ctx, turnsToNo, func(_ string, h holder) { leavers = append(leavers, h.Recipient) })
-	return leavers, err
+	unchanged, err := ch.bindChannel(ch.definition, ch.boundTo) // a scan has the channel's own plans as its columns
+	if err != nil {
+		return present, next, err
+	}
+	return unchanged.rows, replaced.rows, nil
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/reach"
 	"github.com/musterdb/muster/cluster/catalog/tables"
-	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
@@ -260,7 +259,7 @@ func (ch *channel) withdrawal(r scalar.Recipient) tables.Fact {
 // withdrawalInRows is withdrawal for the terms in events, objects and static segments.
 func (ch *channel) withdrawalInRows(r scalar.Recipient) tables.Fact {
 	f := ch.withdrawal(r)
-	f.Topic, f.Traits = channelplan.Topic(ch.rows.No), tables.OfRows
+	f.Topic, f.Traits = ch.rows.Topic, tables.OfRows
 	return f
 }
 
