@@ -33,7 +33,8 @@ func TestBestTextsShareBlocks(t *testing.T) {
 	}
 }
 
-// TestReplacedTextsLeaveLittle has each text beat the last, and be longer.
+// TestReplacedTextsLeaveLittle has each text beat the last, and be longer. Its room, the rooms before it, and the unused ends of blocks
+// may each double the memory.
 func TestReplacedTextsLeaveLittle(t *testing.T) {
 	const longest = 5000
 	e := &textMinMax{sign: 1}
@@ -42,7 +43,7 @@ func TestReplacedTextsLeaveLittle(t *testing.T) {
 	for n := range longest {
 		growth += e.addText(0, []byte(strings.Repeat("a", n)))
 	}
-	if growth < longest || growth > 4*longest {
+	if growth < longest || growth > 8*longest {
 		t.Errorf("texts of up to %d bytes are counted with %d", longest, growth)
 	}
 }
