@@ -34,7 +34,7 @@ func TestTextsKeepOneEncoding(t *testing.T) {
 		}
 	}
 	var out bytes.Buffer
-	w, err := NewWriter(&out, sch, nil)
+	w, err := NewWriter(&out, sch, nil, Snappy)
 	check(err)
 	check(w.Write(record))
 	check(w.writeGroup())
