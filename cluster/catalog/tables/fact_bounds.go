@@ -8,7 +8,7 @@ import (
 // never frees anybody.
 
 const (
-	// maxFactsOnChannel does not count links, openings and what recognizes a person of a dump.
+	// maxFactsOnChannel does not count links, openings and what recognises a person of a dump.
 	maxFactsOnChannel = 64
 	// maxFactsBytes keeps an encoded row within schema.MaxTableRow.
 	maxFactsBytes = 40 << 10

@@ -16,7 +16,7 @@ import (
 //
 // The dump may be the template for a base in which other people have the same ids. So the row of an address names nobody, and the facts of
 // a person are tables.Awaited: they count once a contact has both that id and one of the person's addresses. Only a person whose
-// contact has no address, or of whom none is known, is recognized by the id alone.
+// contact has no address, or of whom none is known, is recognised by the id alone.
 
 const (
 	dumpedMark = "muster-choices:"

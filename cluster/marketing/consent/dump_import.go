@@ -89,7 +89,7 @@ func (q importRequest) apply(d *draft, _ *reply) error {
 			d.addDumped(q.Channel, key, f)
 		}
 		for _, v := range d.views {
-			d.recognize(v.byPerson[key].Recipient)
+			d.recognise(v.byPerson[key].Recipient)
 		}
 		if err := d.flushIfFull(); err != nil {
 			return err
@@ -112,8 +112,8 @@ func (d *draft) addDumped(channel string, key int64, f tables.Fact) {
 	d.add(f)
 }
 
-// recognize lets the dumped choices under an id count, if its contact has an address that the dump has known for it.
-func (d *draft) recognize(r scalar.Recipient) {
+// recognise lets the dumped choices under an id count, if its contact has an address that the dump has known for it.
+func (d *draft) recognise(r scalar.Recipient) {
 	row := d.row(r.Person)
 	isExpected := func(f tables.Fact) bool { return f.Is(tables.Awaited) && f.Address == r.Address.Key }
 	if r.Address.Key != 0 && row.IsAwaiting() && slices.ContainsFunc(row, isExpected) {

@@ -200,7 +200,7 @@ func (d *draft) followChange(v *view, c consentlog.Change) {
 	if c.Has(consentlog.Created) || d.record().DeletedSince(c.Person) != 0 {
 		d.noteLiving(c.Person)
 	}
-	d.recognize(at)
+	d.recognise(at)
 	if c.Was.Address == 0 {
 		d.completeAddress(v, at)
 	}

@@ -131,7 +131,7 @@ func (d *draft) reconcile(v *view, person int64, isRedefined bool) {
 	if !catalog.IsHidden(d.schema().Name) {
 		d.noteLiving(person)
 	}
-	d.recognize(h.Recipient)
+	d.recognise(h.Recipient)
 	d.completeAddress(v, h.Recipient)
 	if !isRedefined || h.answer == no || h.rowsSayNo || h.rowsDecline {
 		return
