@@ -37,6 +37,16 @@ func TestDumpKeepsTheNoThatAMergeHasDropped(t *testing.T) {
 	f.answers("COUNT REACHABLE BY mail", "0")
 }
 
+func TestDumpKeepsTheWithdrawalOfAMergedContact(t *testing.T) {
+	f := newMailing(t)
+	const target = "UPSERT CONTACT 'b' SET email = 'b@x', ok = TRUE"
+	f.do(target + "; UPSERT CONTACT 'a' SET email = 'a@x', ok = TRUE; CREATE CHANNEL mail ADDRESS email CONSENT (ok) WITH (consent_scope = 'contact')")
+	f.do("UPSERT CONTACT 'a' SET ok = FALSE; MERGE CONTACT 'a' INTO 'b'")
+	f.remake()
+	f.do(target)
+	f.answers("COUNT REACHABLE BY mail", "0")
+}
+
 func TestDumpKeepsATakeBackOnOneChannel(t *testing.T) {
 	f := newMailing(t)
 	const load = "CREATE ATTRIBUTE IF NOT EXISTS email TEXT; INSERT INTO contacts (id, email) VALUES ('a', 'a@x'), ('b', 'b@x'), ('c', 'c@x')"

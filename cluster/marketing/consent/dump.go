@@ -228,8 +228,8 @@ func withoutChannel(f tables.Fact) tables.Fact {
 // ownedBy returns a fact under one of a person's ids as it counts without links and arrivals.
 func ownedBy(person int64, f tables.Fact) tables.Fact {
 	switch {
-	case f.Is(tables.Dropped) && f.Person != person: // the person's own yes is no answer to it
-		f.Other = f.Person
+	case f.Kind == tables.Withdrawal && f.Person != person: // the yes with which the person is loaded again is no answer to it
+		f.Other, f.Traits = f.Person, f.Traits|tables.Dropped
 	case f.Is(tables.Guessed):
 		f.Other = 0
 	}
