@@ -1,9 +1,13 @@
 package scenario_test
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/cluster/marketing/consent"
+	"github.com/musterdb/muster/cluster/node"
 )
 
 // remake replaces the base by the one that its dump makes, whose own dump must be the same.
@@ -45,6 +49,21 @@ func TestDumpKeepsTheWithdrawalOfAMergedContact(t *testing.T) {
 	f.remake()
 	f.do(target)
 	f.answers("COUNT REACHABLE BY mail", "0")
+}
+
+// A take-back that found no choices would be acknowledged, and the base's restore would bring them back.
+func TestChoicesOfADroppedBaseAreNotListedAsNone(t *testing.T) {
+	f := newMailing(t)
+	f.do("UPSERT CONTACT 'a' SET email = 'a@x'; CREATE CHANNEL mail ADDRESS email CONSENT (TRUE); UNSUBSCRIBE CONTACT 'a'")
+	sch, _ := f.node.Schema("shop")
+	f.do("DROP BASE shop")
+	reserve := func(int64) error {
+		t.Error("the listing goes on without the base's rows")
+		return nil
+	}
+	if _, err := consent.Of(f.node, sch).List(t.Context(), consent.Selection{}, reserve); !errors.Is(err, node.ErrBaseDropped) {
+		t.Errorf("got %v", err)
+	}
 }
 
 func TestDumpKeepsATakeBackOnOneChannel(t *testing.T) {

@@ -19,19 +19,13 @@ var playsAll = flag.Bool("all", false, "play all committed seeds, and not only o
 // firstCommittedSeed is the world's own, because its histories must be played several times before another one is committed.
 const firstCommittedSeed = 2000
 
-// seedOfOpenRace is left to the search, as testdata/open/race-take-back-beside-a-drop.txt. Its fix deletes this.
-const seedOfOpenRace = 6003
-
 // committedCounts has the number of seeds by the number of nodes.
 var committedCounts = map[int]uint64{1: 40, 3: 10}
 
 // committedHistories gives each number of nodes its own seeds.
 func committedHistories(nodes int) (all []History) {
 	for i := range committedCounts[nodes] {
-		seed := firstCommittedSeed*uint64(nodes) + i
-		if seed != seedOfOpenRace {
-			all = append(all, Draw(seed, nodes))
-		}
+		all = append(all, Draw(firstCommittedSeed*uint64(nodes)+i, nodes))
 	}
 	return all
 }

@@ -170,7 +170,7 @@ func (k *keeper) run() {
 	for jobs := k.take(); jobs != nil; jobs = k.take() {
 		var err error
 		for range attempts {
-			if err = k.serve(jobs); err != nil {
+			if err = cmp.Or(k.serve(jobs), k.checkExists()); err != nil {
 				k.term = 0
 			}
 			if !errors.Is(err, catalog.ErrStale) { // a restore has added facts, or a definition has changed

@@ -61,6 +61,9 @@ type listedAddress struct {
 // List reads a selection under no mask. reserve is told of the bytes that the listing takes.
 func (r Record) List(ctx context.Context, s Selection, reserve func(bytes int64) error) (all Listing, _ error) {
 	rows := r.node.Tables(r.schema())
+	if err := r.checkExists(); err != nil {
+		return nil, err
+	}
 	facts := factsIn(r.schema(), rows)
 	for _, name := range s.Tables(r.base) {
 		t := &listedTable{name: name, facts: facts, rules: facts.On(channelOf(name)), cache: rows.Table(r.base.Refusals(name)), isPartial: s.Contact != ""}

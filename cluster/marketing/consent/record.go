@@ -29,6 +29,14 @@ func (r Record) schema() *schema.Schema {
 	return cmp.Or(r.node.Catalog().BaseByID(r.base.Base), r.base)
 }
 
+// checkExists fails if the base is gone. Its tables then read as empty, so whoever has read them calls this before trusting what they lack.
+func (r Record) checkExists() error {
+	if r.node.Catalog().BaseByID(r.base.Base) == nil {
+		return node.ErrBaseDropped
+	}
+	return nil
+}
+
 // tableNames returns commonTable, which stands for the choices that name no channel, and all channels that have ever existed. It returns
 // nil for a base without a record.
 func tableNames(sch *schema.Schema) []string {
