@@ -145,7 +145,7 @@ func canLift(f, refusal *tables.Fact) bool {
 
 // answers says whether a fact is a yes that was written over the values of a withdrawal.
 func answers(f, refusal *tables.Fact) bool {
-	return f.Kind == tables.Consent && refusal.Kind == tables.Withdrawal && f.Serial > refusal.Serial && f.Is(tables.OfRows) == refusal.Is(tables.OfRows)
+	return f.Kind == tables.Consent && refusal.Kind == tables.Withdrawal && f.Serial > refusal.Serial && f.Part() == refusal.Part()
 }
 
 // isWaived says whether a refusal for all channels had ended on each older one when this channel was created. hasEnded tests one

@@ -52,7 +52,12 @@ const (
 	Inherited                           // data format 16 gave it to its person, who came to an address that was already refused
 	ConsentingInRows                    // of a SUBSCRIBE: the other terms of that consent did not say no
 	Awaited                             // it is from a dump, and counts only after the Recognition of its person
+	OfOptOuts                           // of a value OfRows: it is that of terms such as NOT DID optout
+	OfLastEvents                        // of a value OfRows: it is that of terms such as last(consent).given
 )
+
+// PartOfConsent has the traits that say which terms of a consent a value is of. Only a yes of the same terms answers a withdrawal.
+const PartOfConsent = OfRows | OfOptOuts | OfLastEvents
 
 // SerialsPerMs is the resolution of Fact.Serial.
 const SerialsPerMs = 1000
@@ -84,6 +89,9 @@ type Fact struct {
 
 // Is says whether the fact has one of some traits.
 func (f *Fact) Is(traits Traits) bool { return f.Traits&traits != 0 }
+
+// Part returns the fact's traits among PartOfConsent. It is 0 for a value in attributes.
+func (f *Fact) Part() Traits { return f.Traits & PartOfConsent }
 
 // Refuses says whether the fact is a refusal.
 func (f *Fact) Refuses() bool { return f.Kind >= Unsubscribe && f.Kind <= Withdrawal }

@@ -36,13 +36,35 @@ func AnswerOf(isYes, isNo bool) Answer {
 	return NeverAsked
 }
 
+// RowPart is the terms of one sort in Rows. Each part has its own answer, because a contact can lose the rows of one without a word, as in
+// a reload without its events. A yes of another part then says nothing about the no that they held.
+type RowPart uint8
+
+// The parts. The values are stored.
+const (
+	Requirements RowPart = iota // a contact without data does not meet them, as IN SEGMENT readers
+	OptOuts                     // a contact without data meets them, as NOT DID optout
+	LastEvents                  // they have the date of an event, as last(consent).given
+	RowParts                    // their number
+)
+
+// RowAnswers has an answer for each RowPart.
+type RowAnswers [RowParts]Answer
+
+// SaysNo says whether any part does.
+func (a RowAnswers) SaysNo() bool { return slices.Contains(a[:], No) }
+
+// Conditions are true where some terms give the answers Yes and No. Both are nil if there are no such terms.
+type Conditions struct{ Yes, No plan.Expr }
+
 // Rows is what the terms of a consent say that read events, objects, static segments or lists. A term that the clock changes says
 // nothing, since an expiry is no answer. An event counts from when it is stored, even if its time lies ahead.
 //
 // Each condition is nil if the consent has no such term. No two share a node.
 type Rows struct {
-	// Yes and No are as in Consent, and leave out the lists, which a shard does not have.
-	Yes, No plan.Expr
+	// Parts leave out the lists, which a shard does not have. No says that any part says no.
+	Parts [RowParts]Conditions
+	No    plan.Expr
 	// Topic identifies the definition of No. It stays the same when a static segment gets other members by a replacement.
 	Topic string
 	// Declines says that a term without a date is false, although a contact without data meets it, as NOT DID optout.
@@ -106,10 +128,13 @@ type termKind uint8
 const (
 	silentTerm      termKind = iota
 	requirementTerm          // a contact without data fails it, so its false is a no only after a yes
-	optOutTerm
+	optOutTerm               // a contact without data meets it
+	unaskedTerm              // it is null for a contact without data
 	latestTerm
 	listTerm
 )
+
+var kindsOfPart = [RowParts][]termKind{Requirements: {requirementTerm, unaskedTerm}, OptOuts: {optOutTerm}, LastEvents: {latestTerm}}
 
 func bindRows(definition *schema.Segment, address Address, sch *schema.Schema, opt bind.Options) (rows Rows, _ error) {
 	now, later, err := bindTerms(definition, sch, opt)
@@ -135,12 +160,17 @@ func bindRows(definition *schema.Segment, address Address, sch *schema.Schema, o
 		}
 		return some
 	}
-	if all := terms(requirementTerm, optOutTerm, latestTerm); all != nil {
-		rows.Yes = isTrue(allOf(all...))
-		rows.No = isTrue(&plan.Not{X: allOf(terms(requirementTerm, optOutTerm, latestTerm)...)})
-		rows.Topic = topicBySegmentNames(allOf(terms(requirementTerm, optOutTerm, latestTerm)...), sch)
+	for part, wanted := range kindsOfPart {
+		if some := terms(wanted...); some != nil {
+			rows.Parts[part] = Conditions{Yes: isTrue(allOf(some...)), No: isTrue(&plan.Not{X: allOf(terms(wanted...)...)})}
+		}
 	}
-	if optOuts := terms(optOutTerm, listTerm); optOuts != nil {
+	answering := slices.Concat(kindsOfPart[:]...)
+	if all := terms(answering...); all != nil {
+		rows.No = isTrue(&plan.Not{X: allOf(all...)})
+		rows.Topic = topicBySegmentNames(allOf(terms(answering...)...), sch)
+	}
+	if optOuts := terms(optOutTerm, unaskedTerm, listTerm); optOuts != nil {
 		rows.Declines = isTrue(&plan.Not{X: allOf(optOuts...)})
 	}
 	if latest := terms(latestTerm); latest != nil {
@@ -182,12 +212,17 @@ func kindOfTerm(term plan.Expr, later []plan.Expr, address Address, sch *schema.
 	case lastEventsIn(term, sch) != nil:
 		return latestTerm
 	}
-	if compiled, err := scalar.Compile(term, address.Env); err == nil {
-		if truth, err := compiled.Test(withoutRows{}); err == nil && truth != scalar.False {
-			return optOutTerm
-		}
+	compiled, err := scalar.Compile(term, address.Env)
+	if err != nil {
+		return requirementTerm
 	}
-	return requirementTerm
+	switch truth, err := compiled.Test(withoutRows{}); {
+	case err != nil, truth == scalar.False:
+		return requirementTerm
+	case truth == scalar.True:
+		return optOutTerm
+	}
+	return unaskedTerm
 }
 
 // excludedList returns the test of a term such as id NOT IN LIST gone, or nil.

@@ -59,12 +59,20 @@ func (img *Image) Encode() []byte {
 
 func (r Reading) encode(e *section.Encoder) {
 	e.Fixed64(uint64(r.Address))
-	e.Byte(byte(r.Medium) | byte(r.OfAttributes)<<2 | byte(r.OfRows)<<4)
+	packed := uint64(r.Medium) | uint64(r.OfAttributes)<<2
+	for part, answer := range r.OfRows {
+		packed |= uint64(answer) << (4 + 2*part)
+	}
+	e.Uint(packed)
 }
 
 func decodeReading(d *section.Decoder) Reading {
-	address, rest := int64(d.Fixed64()), d.Byte()
-	return Reading{address, scalar.Medium(rest & 3), channelplan.Answer(rest >> 2 & 3), channelplan.Answer(rest >> 4 & 3)}
+	address, packed := int64(d.Fixed64()), d.Uint()
+	r := Reading{Address: address, Medium: scalar.Medium(packed & 3), OfAttributes: channelplan.Answer(packed >> 2 & 3)}
+	for part := range r.OfRows {
+		r.OfRows[part] = channelplan.Answer(packed >> (4 + 2*part) & 3)
+	}
+	return r
 }
 
 // Decode returns the log of an image.

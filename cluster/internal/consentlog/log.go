@@ -26,11 +26,12 @@ type Reading struct {
 	Address int64 // the Key of a scalar.Address; 0 if it is blank, or is not computed from attributes alone
 	Medium  scalar.Medium
 	// OfAttributes and OfRows are the answers of channelplan.Consent and channelplan.Rows. A consent without such terms never asks.
-	OfAttributes, OfRows channelplan.Answer
+	OfAttributes channelplan.Answer
+	OfRows       channelplan.RowAnswers
 }
 
-// SaysNo says whether either answer is no.
-func (r Reading) SaysNo() bool { return r.OfAttributes == channelplan.No || r.OfRows == channelplan.No }
+// SaysNo says whether any answer is no.
+func (r Reading) SaysNo() bool { return r.OfAttributes == channelplan.No || r.OfRows.SaysNo() }
 
 // Flags say how a change came about. The values are stored.
 type Flags uint8

@@ -179,16 +179,18 @@ func (ch *watchedChannel) read(rows []uint32, readings []Reading) {
 			r.OfAttributes = channelplan.AnswerOf(isYes, !isYes && ch.no.IsTrue(ch.View, row))
 		}
 	}
-	if ch.Rows.No == nil {
-		return
-	}
-	for answer, condition := range [...]plan.Expr{channelplan.Yes: ch.Rows.Yes, channelplan.No: ch.Rows.No} {
-		if condition != nil {
-			q := plan.Query{Base: ch.sch.Base, Clock: ch.clock, Zone: ch.Address.Env.Zone.Name(), Where: condition}
-			// What cannot be computed is no answer.
-			_ = engine.EachRowWhere(ch.View, q, ch.sch, rows, func(i int) { readings[i].OfRows = channelplan.Answer(answer) })
+	for part, conditions := range ch.Rows.Parts {
+		if conditions.No == nil {
+			continue
 		}
+		ch.eachRowWhere(conditions.Yes, rows, func(i int) { readings[i].OfRows[part] = channelplan.Yes })
+		ch.eachRowWhere(conditions.No, rows, func(i int) { readings[i].OfRows[part] = channelplan.No })
 	}
+}
+
+func (ch *watchedChannel) eachRowWhere(condition plan.Expr, rows []uint32, visit func(i int)) {
+	q := plan.Query{Base: ch.sch.Base, Clock: ch.clock, Zone: ch.Address.Env.Zone.Name(), Where: condition}
+	_ = engine.EachRowWhere(ch.View, q, ch.sch, rows, visit) // what cannot be computed is no answer
 }
 
 func (ch *watchedChannel) report(v *engine.ValueChange[Reading]) {

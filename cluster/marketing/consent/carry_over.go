@@ -54,7 +54,7 @@ func (c *carryOver) refusals(facts reach.Record, key int64) (copies []tables.Fac
 		}
 		if f.Kind == tables.Withdrawal && !c.hasSameConsent {
 			f.Kind, f.Topic, f.Other = tables.Unsubscribe, "", 0
-			f.Traits = f.Traits&^(tables.OfRows|tables.Dated|tables.Dropped) | tables.Undated // it was no reaction to a mail
+			f.Traits = f.Traits&^(tables.PartOfConsent|tables.Dated|tables.Dropped) | tables.Undated // it was no reaction to a mail
 		}
 		f.Channel = c.target.definition.Name
 		if f.Person != 0 && f.Address != 0 {

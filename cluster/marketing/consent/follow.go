@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/cluster/internal/consentlog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
@@ -121,7 +122,10 @@ func (d *draft) follow(runs [][]consentlog.Change) error {
 
 // mayRecord says whether a change may become the first fact of its person.
 func mayRecord(c *consentlog.Change) bool {
-	wasYes := c.Was.OfAttributes == yes && c.Is.OfAttributes != yes || c.Was.OfRows == yes && c.Is.OfRows != yes
+	wasYes := c.Was.OfAttributes == yes && c.Is.OfAttributes != yes
+	for part, was := range c.Was.OfRows {
+		wasYes = wasYes || was == yes && c.Is.OfRows[part] != yes
+	}
 	return wasYes && !c.Has(consentlog.Deleted) || c.Has(consentlog.HadConsented)
 }
 
@@ -206,8 +210,10 @@ func (d *draft) followChange(v *view, c consentlog.Change) {
 	}
 	d.noteArrival(v, &c)
 	d.followAttributes(v, &c, at)
-	if v.rows.No != nil {
-		d.followRows(v, &c, at)
+	for part := range channelplan.RowParts {
+		if v.rows.Parts[part].No != nil {
+			d.followRows(v, &c, at, part)
+		}
 	}
 }
 
@@ -234,7 +240,10 @@ func (d *draft) noteArrival(v *view, c *consentlog.Change) {
 	hasMoved := c.Is.Address != c.Was.Address
 	renews := c.Has(consentlog.IsMessage) && c.Has(consentlog.Assigned)
 	beginsNo := c.Is.OfAttributes == no && (hasMoved || renews || c.Was.OfAttributes != no) ||
-		c.Is.OfRows == no && v.rows.Declines != nil && (hasMoved || c.Was.OfRows != no) || v.rows.Listed != nil && v.byPerson[c.Person].rowsDecline
+		v.rows.Listed != nil && v.byPerson[c.Person].rowsDecline
+	for part, is := range c.Is.OfRows {
+		beginsNo = beginsNo || is == no && v.rows.Declines != nil && (hasMoved || c.Was.OfRows[part] != no)
+	}
 	needsNote := func(f tables.Fact) bool {
 		isOptOutOfOther := (f.Kind == tables.Unsubscribe || f.Kind == tables.Complaint) && f.Person != 0 && f.Person != c.Person
 		return beginsNo && f.Lifts() || hasMoved && isOptOutOfOther
@@ -251,13 +260,13 @@ func (d *draft) noteArrival(v *view, c *consentlog.Change) {
 	d.add(note)
 }
 
-// lastValue returns the latest withdrawal, yes or lapse under an id, or the zero Fact. part is tables.OfRows or 0.
+// lastValue returns the latest withdrawal, yes or lapse under an id, or the zero Fact. part is a Fact.Part.
 func (d *draft) lastValue(v *view, person int64, part tables.Traits) (last tables.Fact) {
 	for f := range d.on(v).Facts(person) {
 		isValue := f.Kind == tables.Withdrawal || f.Kind == tables.Consent || f.Kind == tables.Lapse
 		if f.Kind == tables.Release {
 			last = tables.Fact{}
-		} else if isValue && f.Traits&tables.OfRows == part && f.Other == 0 {
+		} else if isValue && f.Part() == part && f.Other == 0 {
 			last = *f
 		}
 	}
@@ -303,12 +312,12 @@ func (d *draft) followAttributes(v *view, c *consentlog.Change, at scalar.Recipi
 	}
 }
 
-func (d *draft) followRows(v *view, c *consentlog.Change, at scalar.Recipient) {
-	was, is, hasNewRows := c.Was.OfRows, c.Is.OfRows, c.Has(consentlog.HasNewRows)
-	last := d.lastValue(v, c.Person, tables.OfRows)
-	f := v.withdrawalInRows(at)
+func (d *draft) followRows(v *view, c *consentlog.Change, at scalar.Recipient, part channelplan.RowPart) {
+	was, is, hasNewRows := c.Was.OfRows[part], c.Is.OfRows[part], c.Has(consentlog.HasNewRows)
+	last := d.lastValue(v, c.Person, traitsOfPart[part])
+	f := v.withdrawalInRows(at, part)
 	f.Time = d.timeAsLatest(&f, []int64{c.Person, c.Is.Address})
-	if h := v.byPerson[c.Person]; h.answeredAt != 0 && !h.rowsDecline && h.saysNo == (is == no) {
+	if h := v.byPerson[c.Person]; part == channelplan.LastEvents && h.answeredAt != 0 && h.saysNo == (is == no) {
 		f.Time, f.Traits = h.answeredAt, f.Traits|tables.Dated
 	}
 	renews := hasNewRows && f.Is(tables.Dated) && last.Kind == tables.Withdrawal && f.Time > last.Time
@@ -318,8 +327,9 @@ func (d *draft) followRows(v *view, c *consentlog.Change, at scalar.Recipient) {
 	case is == yes:
 		// A contact that is loaded again without its events, or with only the earlier ones, has said nothing new.
 		isOutdated := was == neverAsked && f.Is(tables.Dated) && last.Kind == tables.Withdrawal && last.Is(tables.Dated) && f.Time <= last.Time
-		if was != yes && !isOutdated && (hasNewRows || !c.Has(consentlog.Created)) || renews {
-			d.addYes(v, f)
+		isByLackingRows := c.Has(consentlog.Created) && (!hasNewRows || part == channelplan.OptOuts)
+		if was != yes && !isOutdated && !isByLackingRows || renews {
+			d.addYesInRows(v, f)
 		}
 		return
 	case is != no, was == no && !renews, was == neverAsked && last.Kind == 0:
@@ -329,6 +339,17 @@ func (d *draft) followRows(v *view, c *consentlog.Change, at scalar.Recipient) {
 	}
 	f.Serial = d.nextSerial()
 	d.add(f)
+}
+
+// addYesInRows also answers the withdrawals of the parts that only an earlier definition of the consent had, since nothing else could.
+func (d *draft) addYesInRows(v *view, f tables.Fact) {
+	d.addYes(v, f)
+	for part, conditions := range v.rows.Parts {
+		if conditions.No == nil {
+			f.Traits = f.Traits&^tables.PartOfConsent | traitsOfPart[part]
+			d.addYes(v, f)
+		}
+	}
 }
 
 // addYes takes the withdrawal that the same values would be if they said no.
@@ -355,7 +376,7 @@ func (d *draft) isNearWithdrawal(v *view, yes *tables.Fact) bool {
 	}
 	for _, key := range keys {
 		for f := range rules.Facts(key) {
-			if f.Kind == tables.Withdrawal && f.Is(tables.OfRows) == yes.Is(tables.OfRows) {
+			if f.Kind == tables.Withdrawal && f.Part() == yes.Part() {
 				return true
 			}
 		}

@@ -153,7 +153,7 @@ func (d *draft) mergeAnswers(v *view, source, target holder, dropped droppedNo) 
 		d.addAsLatest(no, target.Person)
 	}
 	// The target has the source's events by now, and one of its own may be later.
-	event := d.lastValue(v, source.Person, tables.OfRows)
+	event := d.lastValue(v, source.Person, traitsOfPart[channelplan.LastEvents])
 	if event.Kind == tables.Withdrawal && event.Is(tables.Dated) && !target.saysNo && target.answeredAt > event.Time {
 		d.add(tables.Fact{Kind: tables.Consent, Traits: event.Traits, Channel: v.name(), Person: source.Person, Time: target.answeredAt, Serial: d.nextSerial()})
 	}

@@ -29,15 +29,17 @@ type replacementRequest struct{ Present, Next schema.AttrID }
 
 func (q replacementRequest) apply(d *draft, _ *reply) error {
 	for _, v := range d.views {
-		if err := q.applyOn(d, v); err != nil {
-			return err
+		for part := range channelplan.RowParts {
+			if err := q.applyOn(d, v, part); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
 }
 
-func (q replacementRequest) applyOn(d *draft, v *view) error {
-	present, next, err := q.answersOf(v.channel)
+func (q replacementRequest) applyOn(d *draft, v *view, part channelplan.RowPart) error {
+	present, next, err := q.answersOf(v.channel, part)
 	if err != nil || next.No == nil {
 		return err
 	}
@@ -56,12 +58,12 @@ func (q replacementRequest) applyOn(d *draft, v *view) error {
 		return err
 	}
 	for i, r := range slices.Concat(leavers, joiners) {
-		f := v.withdrawalInRows(r)
+		f := v.withdrawalInRows(r, part)
 		if i < len(leavers) {
 			d.addAsLatest(f)
 		} else {
 			f.Time = d.timeAsLatest(&f, []int64{r.Person, r.Address.Key})
-			d.addYes(v, f)
+			d.addYesInRows(v, f)
 		}
 		if err := d.flushIfFull(); err != nil {
 			return err
@@ -73,15 +75,19 @@ func (q replacementRequest) applyOn(d *draft, v *view) error {
 	return nil
 }
 
-// answersOf returns what a channel's consent says before and after the replacement, or nothing if it does not read the segment.
-func (q replacementRequest) answersOf(ch *channel) (present, next channelplan.Rows, _ error) {
-	replaced, err := ch.bindChannel(ch.definition, ch.boundTo) // its plans are changed
-	if err != nil || replaced.rows.No == nil {
+// answersOf returns what a part of a consent says before and after the replacement, or nothing if it does not read the segment.
+func (q replacementRequest) answersOf(ch *channel, part channelplan.RowPart) (present, next channelplan.Conditions, _ error) {
+	if ch.rows.Parts[part].No == nil {
+		return present, next, nil
+	}
+	rebound, err := ch.bindChannel(ch.definition, ch.boundTo) // its plans are changed
+	if err != nil {
 		return present, next, err
 	}
+	replaced := rebound.rows.Parts[part]
 	readsSegment := false
-	plan.Walk(&plan.And{Terms: []plan.Expr{replaced.rows.Yes, replaced.rows.No}}, func(part plan.Expr) {
-		if member, ok := part.(*plan.Member); ok && member.Attr == q.Present {
+	plan.Walk(&plan.And{Terms: []plan.Expr{replaced.Yes, replaced.No}}, func(x plan.Expr) {
+		if member, ok := x.(*plan.Member); ok && member.Attr == q.Present {
 			member.Attr, readsSegment = q.Next, true
 		}
 	})
@@ -92,5 +98,5 @@ func (q replacementRequest) answersOf(ch *channel) (present, next channelplan.Ro
 	if err != nil {
 		return present, next, err
 	}
-	return unchanged.rows, replaced.rows, nil
+	return unchanged.rows.Parts[part], replaced, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/catalog/reach"
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/internal/channelplan"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
@@ -256,10 +257,16 @@ func (ch *channel) withdrawal(r scalar.Recipient) tables.Fact {
 	}
 }
 
-// withdrawalInRows is withdrawal for the terms in events, objects and static segments.
-func (ch *channel) withdrawalInRows(r scalar.Recipient) tables.Fact {
+var traitsOfPart = [channelplan.RowParts]tables.Traits{
+	channelplan.Requirements: tables.OfRows,
+	channelplan.OptOuts:      tables.OfRows | tables.OfOptOuts,
+	channelplan.LastEvents:   tables.OfRows | tables.OfLastEvents,
+}
+
+// withdrawalInRows is withdrawal for some terms in events, objects and static segments.
+func (ch *channel) withdrawalInRows(r scalar.Recipient, part channelplan.RowPart) tables.Fact {
 	f := ch.withdrawal(r)
-	f.Topic, f.Traits = ch.rows.Topic, tables.OfRows
+	f.Topic, f.Traits = ch.rows.Topic, traitsOfPart[part]
 	return f
 }
 
