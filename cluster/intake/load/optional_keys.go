@@ -38,7 +38,7 @@ func (l *loader) optionalKeys(sch *schema.Schema) []string {
 
 // absentKeys returns the columns that the statement names, and that all rows lack.
 func (l *loader) absentKeys() []string {
-	if l.report.read == 0 {
+	if l.presence.rows == 0 {
 		return nil
 	}
 	return slices.DeleteFunc(l.reader.Unfilled(l.mapping.options.Keys), l.presence.isInSomeRow)
