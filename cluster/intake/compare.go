@@ -48,6 +48,8 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 		return c.page(ctx)
 	case match.AskEvents:
 		return c.candidates(ctx)
+	case match.AskDigests:
+		return c.equalPeriods(ctx)
 	case match.AskEffects:
 		return c.effects(ctx)
 	case match.AskSpellings:
@@ -260,6 +262,7 @@ func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 	all.Detailed = true
 	all.TakesChecks = true
 	all.CanDeclare = true
+	all.ComparesDigests = c.node.NeedVersion(catalog.VersionOfSafeDefaults) == nil
 	for i := range answers {
 		all.Found = all.Found || answers[i].Found
 		all.StoredIDs = append(all.StoredIDs, answers[i].StoredIDs...)
@@ -325,6 +328,39 @@ func (c *comparison) candidates(ctx context.Context) (*diff.Answer, error) {
 		}
 	}
 	return all, c.followMerges(ctx, all)
+}
+
+// equalPeriods counts first, so that a few rows never have many stored events hashed. The caller learns no digest of the base.
+func (c *comparison) equalPeriods(ctx context.Context) (*diff.Answer, error) {
+	file := c.question.Digests
+	if file == nil || !file.IsValid() {
+		return nil, badQuestion("its digests are wrong")
+	}
+	wanted := &match.Digests{Shift: file.Shift, First: file.First, Events: slices.Clone(file.Events)}
+	all := &diff.Answer{EqualPeriods: make([]bool, len(file.Events))}
+	for _, sums := range [][]uint64{nil, file.Sums} {
+		wanted.Sums = sums
+		answers, err := c.askShards(ctx, func(int) *match.Question {
+			return &match.Question{Kind: match.AskDigests, Spec: c.spec, Digests: wanted}
+		})
+		if err != nil {
+			return nil, err
+		}
+		stored := match.Digests{Events: make([]int64, len(file.Events)), Sums: make([]uint64, len(sums))}
+		for i := range answers {
+			stored.Add(&answers[i].Digests)
+		}
+		for i := range wanted.Events {
+			all.EqualPeriods[i] = stored.Events[i] == file.Events[i] && (sums == nil || stored.Sums[i] == sums[i])
+			if !all.EqualPeriods[i] {
+				wanted.Events[i] = 0
+			}
+		}
+	}
+	if !c.question.CompletesAnswers {
+		return all, nil
+	}
+	return all, consent.Of(c.node, c.sch).CompleteAnswers(ctx, []change.Part{&change.Track{Event: c.spec.Event}})
 }
 
 func (c *comparison) effects(ctx context.Context) (*diff.Answer, error) {

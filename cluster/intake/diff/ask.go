@@ -27,12 +27,15 @@ const (
 type candidateFetch struct {
 	asked         int        // the number of held blocks requested so far
 	firstQuestion *Question  // the first request, without its blocks; nil before it
+	known         knownRows  // among the blocks requested so far
 	answered      chan error // yields the error of the latest query stage or any earlier request; nil once received
 	spillDone     chan error // likewise for the spill stage
 
 	// The query stage owns these.
 	hasDecimals bool  // see match.Answer
 	outOfScope  int64 // rows whose candidates all have another value for a constant of the statement
+	// meetsKnown says that a row has the id or the key of a known row's event. The two must be paired together.
+	meetsKnown bool
 
 	// The spill stage owns these.
 	entries     *spill // rows and their candidates
@@ -85,9 +88,9 @@ func (p *pass) questionChanged() bool {
 }
 
 // prefetch starts a request once enough rows are held to fill one. A replacing load waits until the end of the file, because the
-// hashes of stored events change when their properties widen.
+// hashes of stored events change when their properties widen. So does one whose digests may spare it most requests.
 func (p *pass) prefetch(ctx context.Context) error {
-	if p.Options.Replaces() || p.questionChanged() {
+	if p.Options.Replaces() || p.digests != nil || p.questionChanged() {
 		return nil
 	}
 	if end := p.endOfQuestion(); end < len(p.held.blocks) {
@@ -97,9 +100,15 @@ func (p *pass) prefetch(ctx context.Context) error {
 }
 
 // fetchRest fetches the remaining candidates and waits until all are spilled. It starts over if the prefetched ones are stale.
-func (p *pass) fetchRest(ctx context.Context) error {
+func (p *pass) fetchRest(ctx context.Context) (err error) {
 	if err := p.wait(); err != nil {
 		return err
+	}
+	if p == p.passes[0] && p.digests != nil {
+		p.equalPeriods, err = p.compareDigests(ctx)
+		if err != nil {
+			return err
+		}
 	}
 	if p.firstQuestion == nil || p.questionChanged() {
 		p.entries.close()
@@ -110,7 +119,11 @@ func (p *pass) fetchRest(ctx context.Context) error {
 			return err
 		}
 	}
-	return p.wait()
+	if err := p.wait(); err != nil || !p.meetsKnown {
+		return err
+	}
+	p.equalPeriods, p.firstQuestion = nil, nil
+	return p.fetchRest(ctx)
 }
 
 // endOfQuestion returns the first held block for which the next question has no room.
@@ -145,20 +158,23 @@ func (p *pass) fetchUpTo(ctx context.Context, end int) error {
 	if p.comparesFolders {
 		q.Columns = append(q.Columns, p.folders...)
 	}
-	var numbers []int // of the question's blocks among the held ones
+	var asked []askedBlock // by the question's blocks
 	var span match.Span
 	for number := p.asked; number < end; number++ {
 		block := &p.held.blocks[number]
 		if block.outside {
 			continue
 		}
-		encoded, err := p.held.spool.Read(nil, block.change)
+		some, encoded, err := p.withoutKnown(number)
 		if err != nil {
 			return err
 		}
+		if some.count() == 0 {
+			continue
+		}
 		q.Blocks = append(q.Blocks, Block{Columns: p.comparedColumns(block), Change: encoded})
-		rows += block.rows
-		numbers = append(numbers, number)
+		rows += some.count()
+		asked = append(asked, some)
 		span = span.Union(block.span)
 	}
 	if q.TimeInKey {
@@ -189,7 +205,7 @@ func (p *pass) fetchUpTo(ctx context.Context, end int) error {
 		err = cmp.Or(outcomeOf(&earlier), err)
 		answered <- err
 		if err == nil {
-			err = catchPanic(func() error { return p.spillAnswer(q, numbers, found) })
+			err = catchPanic(func() error { return p.spillAnswer(q, asked, found) })
 		}
 		spilled <- err
 	}()
@@ -220,11 +236,12 @@ func (p *pass) findCandidates(ctx context.Context, q *Question, rows int) (*matc
 	}
 	p.outOfScope += answer.Count
 	p.hasDecimals = p.hasDecimals || answer.HasDecimals
+	p.meetsKnown = p.meetsKnown || p.equalPeriods != nil && slices.ContainsFunc(answer.Candidates.Times, p.equalPeriods.has)
 	return &answer.Answer, nil
 }
 
-// spillAnswer spills an answer's entries. numbers maps the request's blocks to held blocks.
-func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) error {
+// spillAnswer spills an answer's entries. asked maps the request's blocks to held blocks.
+func (p *pass) spillAnswer(q *Question, asked []askedBlock, found *match.Answer) error {
 	p.answers++
 
 	spec := q.Spec()
@@ -237,13 +254,13 @@ func (p *pass) spillAnswer(q *Question, numbers []int, found *match.Answer) erro
 		}
 		track := part.(*change.Track)
 		if spec.ByID || spec.ByKey {
-			p.noteUnfound(numbers[b], &found.Candidates, row, track.Rows())
+			p.noteUnfound(&asked[b], &found.Candidates, row)
 		}
 		identityOf := p.identitiesOf(&spec, track, block.Columns)
 		sourceOf := p.sourcesOf(&spec, track, block.Columns)
 		contentOf := p.contentsOf(&spec, track, block.Columns)
 		for i, ms := range track.Times {
-			next := entry{contact: xxh3.Hash(track.Contact(i)), at: identityOf(i), time: ms, position: positionOf(numbers[b], i), answer: p.answers, kind: rowByID}
+			next := entry{contact: xxh3.Hash(track.Contact(i)), at: identityOf(i), time: ms, position: positionOf(asked[b].number, asked[b].row(i)), answer: p.answers, kind: rowByID}
 			next.content = contentOf(i)
 			if spec.ByKey { // each source has keys of its own, while IDs are common to all
 				next.at += sourceOf(i)

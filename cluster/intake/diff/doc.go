@@ -18,6 +18,7 @@
 //  1. While the file is read, [Load.Add] holds its rows back in a temporary file (held.go).
 //  2. A pass asks the shards for the candidates of the rows (ask.go), and pairs rows with stored events, each at most once
 //     (pair.go). Equal rows of one file may lie far apart, so both go through a hash partitioning on disk (spill.go).
+//     Periods in which the file has just the stored events are left out first (known.go).
 //  3. An equal pair is one event. What a conflict is, only a declaration can say (ruling.go). Without one the load stops with a
 //     diag.Question (questions.go), as it does if the result depends on what a constant or a folder means (meaning.go).
 //  4. [Load.Finish] hands out the changes: new rows and replacements, then removals (outcome.go, replace.go).

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -23,19 +24,20 @@ type events struct {
 	schema *schema.Schema // as the load began
 
 	// These are known before the first row.
-	stored         match.Span          // the extent of the stored events
-	afterCutOff    bool                // an interrupted load may have stored any subset of this file
-	hasID          bool                // the type declares an ID
-	checksIDs      bool                // it declares none, and the load no key, but an event_id names one event of a contact
-	storedNow      match.Span          // the extent with the events of earlier parts
-	idName         string              // of that ID
-	keptSince      int64               // ms: KEEP removes the events before; 0 without it
-	declared       schema.CopyDefaults // by the type
-	sources        []string            // those that the type declares, and the folders that are no batch labels
-	undeclared     []string            // the constants and folders that count as sources only for lack of a declaration
-	storedProps    []schema.Property
-	hasDistinctIDs bool          // see Load.AssumeDistinctIDs
-	part           *earlierParts // nil unless the COPY is one of several
+	stored          match.Span          // the extent of the stored events
+	afterCutOff     bool                // an interrupted load may have stored any subset of this file
+	hasID           bool                // the type declares an ID
+	checksIDs       bool                // it declares none, and the load no key, but an event_id names one event of a contact
+	storedNow       match.Span          // the extent with the events of earlier parts
+	idName          string              // of that ID
+	keptSince       int64               // ms: KEEP removes the events before; 0 without it
+	declared        schema.CopyDefaults // by the type
+	sources         []string            // those that the type declares, and the folders that are no batch labels
+	undeclared      []string            // the constants and folders that count as sources only for lack of a declaration
+	storedProps     []schema.Property
+	hasDistinctIDs  bool          // see Load.AssumeDistinctIDs
+	part            *earlierParts // nil unless the COPY is one of several
+	comparesDigests bool          // see Answer
 
 	// These grow while the file is read.
 	columns     []Column   // of all held rows, each with the type that it had last
@@ -53,6 +55,7 @@ type events struct {
 	rejected    rejectedRows             // only if a range is replaced
 	propIDs     map[string]schema.PropID // as the last rows had them
 	held        held
+	digests     *heldDigests // nil unless the first pass is still to compare them
 	overlap     fileOverlap
 
 	passes     []*pass         // the first begins while the file is read
@@ -92,6 +95,7 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 		return err
 	}
 	e.checksIDs = answer.ChecksIDs
+	e.comparesDigests = answer.ComparesDigests
 	if !exists {
 		return nil
 	}
@@ -167,12 +171,17 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 }
 
 func spanOf(times []int64) match.Span {
-	return match.Span{From: slices.Min(times), To: slices.Max(times) + 1}
+	first, last := kernel.Bounds(times)
+	return match.Span{From: first, To: last + 1}
 }
 
 // noteTimes updates the file's time statistics.
 func (e *events) noteTimes(times []int64) {
-	e.span = e.span.Union(spanOf(times))
+	span := spanOf(times)
+	e.span = e.span.Union(span)
+	if e.Options.replaceRange.Empty() && span.From >= e.keptSince {
+		return
+	}
 	for _, ms := range times {
 		if e.Options.replaceRange.Has(ms) {
 			e.inRange++
@@ -183,11 +192,14 @@ func (e *events) noteTimes(times []int64) {
 	}
 }
 
-// linesOf returns the line of each row that fits, or its number in a format without lines.
+// linesOf returns the line of each row that fits, or its number in a format without lines. They may be the batch's own.
 func (e *events) linesOf(batch *tabular.Batch, mapped *ingest.Result) []int64 {
 	all := batch.Line
 	if e.Stmt.File == nil { // the rows of a protocol are read from a text that their sender has never seen
 		all = batch.Row
+	}
+	if mapped.Rows == batch.Rows {
+		return all
 	}
 	lines := make([]int64, 0, mapped.Rows)
 	for _, i := range mapped.Kept(batch) {
@@ -217,10 +229,18 @@ func (e *events) where(at rowPosition) (string, error) {
 // candidates, because an id or key matches at any time.
 func (e *events) hold(block heldBlock, track *change.Track, lines []int64, anyTime bool) error {
 	e.hasIDs = e.hasIDs || slices.ContainsFunc(track.EventIDs, func(id uint64) bool { return id != 0 })
+	if e.heldRows == 0 {
+		e.beginDigests()
+	}
 	e.heldRows += int64(track.Rows())
 	// A time that is rounded up may lie in the minute after its counterpart's.
 	extent := e.stored.Widened(match.Minute / 2)
 	near := e.stored.Widened(probeReach)
+	if span := spanOf(track.Times); extent.Has(span.From) && extent.Has(span.To-1) {
+		e.nearExtent += int64(track.Rows())
+		e.inExtent += int64(track.Rows())
+		return e.holdBlock(block, track, lines)
+	}
 	var inside, outside []uint32
 	for row, ms := range track.Times {
 		if near.Has(ms) {
@@ -251,6 +271,13 @@ func (e *events) holdRows(block heldBlock, track *change.Track, lines []int64, r
 		for i, row := range rows {
 			lines[i] = all[row]
 		}
+	}
+	return e.holdBlock(block, track, lines)
+}
+
+func (e *events) holdBlock(block heldBlock, track *change.Track, lines []int64) error {
+	if !block.outside {
+		e.digest(track, block.columns)
 	}
 	block.span = spanOf(track.Times)
 	return e.held.add(block, track, lines, e.memory)

@@ -20,6 +20,7 @@ type pass struct {
 	// triedLabels names the undeclared constants and folders that only this pass takes for batch labels.
 	triedLabels []string
 
+	equalPeriods *equalPeriods // nil if no row is known
 	candidateFetch
 	evidence
 
@@ -68,6 +69,7 @@ func (p *pass) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	p.pairKnown()
 	p.unequal = newSpill(len(p.held.blocks))
 	if !p.Options.replaceRange.Empty() {
 		p.claims = newSpill(keyPartitions)

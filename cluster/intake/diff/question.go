@@ -54,6 +54,9 @@ type Question struct {
 	// CompletesAnswers has the channels read the stored answers of the rows' contacts, as they would after a write of the rows.
 	CompletesAnswers bool `json:"completes_answers,omitempty"`
 
+	// Digests are those of the rows, for match.AskDigests. That reads CompletesAnswers too.
+	Digests *match.Digests `json:"digests,omitempty"`
+
 	// For match.AskEffects:
 
 	// FollowsCutOff is the CutOff of the load's first answer, and nil in its first question. The server cannot tell it again, because
@@ -151,7 +154,10 @@ type Answer struct {
 	CanDeclare bool
 	// TakesChecks is true with every extent. The client of 0.3.0 sends no change.EventCheck without it.
 	TakesChecks bool
-	Warnings    []string // of AskPaddedKeys
+	// ComparesDigests comes with the extent. It says that all nodes answer match.AskDigests, which fills EqualPeriods.
+	ComparesDigests bool
+	EqualPeriods    []bool
+	Warnings        []string // of AskPaddedKeys
 
 	// The answers of the record of identities. old_ids.go says which kind fills which.
 

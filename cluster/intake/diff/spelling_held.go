@@ -168,22 +168,23 @@ func (e *events) setKeys(track *change.Track, block *heldBlock, ids *change.Trac
 }
 
 // noteUnfound records the rows of a block whose id or key no event has. first is their place in the answer.
-func (a *candidateFetch) noteUnfound(block int, found *match.Candidates, first, rows int) {
+func (a *candidateFetch) noteUnfound(block *askedBlock, found *match.Candidates, first int) {
 	var bits []uint64
-	for row, group := range found.Group[first:][:rows] {
+	for i, group := range found.Group[first:][:block.count()] {
 		if group != match.NoGroup && found.ByID[group] {
 			continue
 		}
 		if bits == nil {
-			bits = make([]uint64, kernel.Words(rows))
+			bits = make([]uint64, kernel.Words(block.size))
 		}
+		row := block.row(i)
 		bits[row/64] |= 1 << (row % 64)
 	}
 	if a.unfound == nil {
 		a.unfound = map[int][]uint64{}
 	}
 	if bits != nil {
-		a.unfound[block] = bits
+		a.unfound[block.number] = bits
 	}
 }
 

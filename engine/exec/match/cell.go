@@ -26,6 +26,21 @@ type hasher struct {
 	asPrinted   bool
 	anySpelling bool // see Spec
 	hasDecimals bool // some text so far may have ended in .0 or .00
+
+	ints    []int64  // of a block
+	ofTexts []uint64 // the cells of a part's dictionary
+	// recent has the cells of stored texts by their codes in dict. It is made once so many were hashed that it may pay.
+	recent *[recentTexts]codedCell
+	dict   *column.Dict
+	hashed int
+}
+
+const recentTexts = 4096
+
+// codedCell is unused while its cell is nullCell.
+type codedCell struct {
+	code uint32
+	cell uint64
 }
 
 // hasher returns that of a column of events. A load that replaces them sees every difference, and so corrects it.
@@ -46,6 +61,76 @@ func (h *hasher) ofRow(c *change.Column, i int) uint64 {
 		return h.floatCell(c.Floats[i])
 	}
 	return intCell(c.Ints[i])
+}
+
+// ofRows writes the cells of a column's rows to every step-th element of dst.
+func (h *hasher) ofRows(dst []uint64, step int, c *change.Column, rows int) {
+	isWhole := c.Ops == nil && c.Type == h.typ
+	switch {
+	case isWhole && c.Ints != nil:
+		for i, n := range c.Ints[:rows] {
+			dst[i*step] = intCell(n)
+		}
+	case c.Type == h.typ && c.Type.Kind == schema.KindText && c.Codes != nil:
+		h.ofTexts = resized(h.ofTexts, c.Texts.Len())
+		clear(h.ofTexts)
+		for i, code := range c.Codes[:rows] {
+			if !isWhole && !c.Op(i).Sets() {
+				dst[i*step] = nullCell
+				continue
+			}
+			if h.ofTexts[code] == nullCell {
+				h.ofTexts[code] = h.textCell(c.Texts.At(int(code)))
+			}
+			dst[i*step] = h.ofTexts[code]
+		}
+	default:
+		for i := range rows {
+			dst[i*step] = h.ofRow(c, i)
+		}
+	}
+}
+
+// ofEvents writes the cells of some of a block's values to every step-th element of dst. A nil chunk has only nulls.
+func (h *hasher) ofEvents(dst []uint64, step int, c *column.Chunk, indexes []uint32) {
+	const unpackedPerRead = 16 // so many integers are widened in the time of reading one
+	if c == nil || c.Type() != h.typ || h.typ.Kind == schema.KindSet || h.typ.Kind == schema.KindFloat || len(indexes)*unpackedPerRead < c.Len() {
+		for k, i := range indexes {
+			dst[k*step] = h.ofStored(c, int(i))
+		}
+		return
+	}
+	h.ints = resized(h.ints, c.Len())
+	c.ReadInts(h.ints, 0)
+	for k, i := range indexes {
+		switch {
+		case c.Null(int(i)):
+			dst[k*step] = nullCell
+		case h.typ.Kind == schema.KindText:
+			dst[k*step] = h.codeCell(c.Dict(), uint32(h.ints[i]))
+		default:
+			dst[k*step] = intCell(h.ints[i])
+		}
+	}
+}
+
+// codeCell returns the cell of a dictionary's text.
+func (h *hasher) codeCell(d *column.Dict, code uint32) uint64 {
+	if h.dict != d {
+		h.dict, h.recent, h.hashed = d, nil, 0
+	}
+	if h.recent == nil {
+		h.hashed++
+		if h.hashed == recentTexts/4 {
+			h.recent = new([recentTexts]codedCell)
+		}
+		return h.textCell(d.TextIn(&h.buffer, code))
+	}
+	known := &h.recent[code%recentTexts]
+	if known.code != code || known.cell == nullCell {
+		*known = codedCell{code, h.textCell(d.TextIn(&h.buffer, code))}
+	}
+	return known.cell
 }
 
 // ofStored returns the cell of value i of a chunk. A nil chunk has only nulls.
@@ -157,8 +242,8 @@ func (s *Spec) FillCells(cells []uint64, part *change.Track, zone *calendar.Zone
 	for c := range part.Props {
 		col := &part.Props[c]
 		h := s.hasher(s.Columns[col.ID], zone)
-		for i := range part.Rows() {
-			table.of(i)[col.ID] = h.ofRow(col, i)
+		if part.Rows() > 0 {
+			h.ofRows(cells[col.ID:], table.width, col, part.Rows())
 		}
 	}
 	if s.CompareIDs {

@@ -19,6 +19,7 @@ const (
 	AskEffects Kind = "effects" // Effects and Stored: what the rows of Contacts or of Objects would do
 
 	AskSpellings Kind = "spellings" // Spellings: how the ids or keys of Events are stored
+	AskDigests   Kind = "digests"   // Digests: those of the stored events, in the periods in which the question's have any
 )
 
 // Question is what one shard is asked. It travels between nodes as gob.
@@ -37,6 +38,8 @@ type Question struct {
 	Claimants []byte
 	// Survey makes AskCount fill Answer.Found instead.
 	Survey Survey
+	// Digests are those of a file. Without their sums, the shard only counts.
+	Digests *Digests
 
 	Events   []*change.Track
 	Contacts *change.Upsert
@@ -73,6 +76,7 @@ type Answer struct {
 	Spellings []Spelling
 	// HasTextIDs comes with the extent. It is false if the ids of all contacts are integers.
 	HasTextIDs bool
+	Digests    Digests
 }
 
 // Add adds the rows of a part to a question.
@@ -119,6 +123,8 @@ func (s Shard) Answer(q *Question, contacts []uint32) (a Answer, err error) {
 		a.Spellings, err = s.spellingsByKey(q, contacts)
 	case q.Kind == AskSpellings:
 		a.Spellings, err = s.spellingsByID(q, contacts)
+	case q.Kind == AskDigests:
+		a.Digests = s.digests(q)
 	case q.Kind == AskEvents:
 		a, err = s.events(q, contacts)
 	case q.Kind == AskEffects && q.Contacts != nil:

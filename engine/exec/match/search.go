@@ -306,13 +306,15 @@ func (s *search) cells(spec *Spec) (cellTable, error) {
 		return table, err
 	}
 	var memory tile.PropReader
+	indexes := make([]uint32, len(s.hits))
+	for i := range s.hits {
+		indexes[i] = uint32(s.hits[i].index)
+	}
 	for c, col := range spec.Columns {
 		h := spec.hasher(col, s.Zone)
 		s.eachBlock(func(first int, hits []hit) {
 			values := s.property(s.event, hits[0].block, col.ID, &memory)
-			for i := range hits {
-				table.of(first + i)[c] = h.ofStored(values, int(hits[i].index))
-			}
+			h.ofEvents(table.cells[first*table.width+c:], table.width, values, indexes[first:][:len(hits)])
 		})
 	}
 	if spec.CompareIDs {
