@@ -117,3 +117,14 @@ func checkSize(size int) {
 		panic(fmt.Sprintf("slab: negative size %d", size))
 	}
 }
+
+// OnHeap returns zeroed bytes of the Go heap, for a caller who fills them at once. Large ones ask for huge pages, because a fault for each
+// small page takes longer than copying it.
+func OnHeap(size int) []byte {
+	const hugePage = 2 << 20
+	mem := make([]byte, size)
+	if size >= 2*hugePage {
+		askHuge(mem)
+	}
+	return mem
+}

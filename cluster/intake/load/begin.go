@@ -226,7 +226,7 @@ func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent
 	}
 	l.comparison, err = diff.Begin(ctx, diff.Config{
 		Stmt: l.Stmt, Options: l.replace, Ask: l.oldIDs.Asking(l.ask), DryRun: l.dryRun, AfterCutOff: l.afterCutOff, Extent: extent, Memory: l.file.limits.Account,
-		CanRestart: !l.dryRun && !l.file.isStream() && extent == nil, FileOf: fileOf(l.reader),
+		CanRestart: !l.dryRun && !l.file.isStream() && extent == nil, FileOf: l.fileOf(),
 		Flush: l.flush, SkipsBadRows: l.Stmt.SkipBad, ExactIDs: l.spellings == nil,
 		InsideRun: l.isPreflight, Partitions: l.partitions, StartsLoosely: l.startsLoosely(), SharesBounds: l.file.database.HasBounds,
 		Lost: l.lostFields, LeftOutFolders: l.leftOutFolders,

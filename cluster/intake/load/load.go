@@ -206,7 +206,11 @@ func (l *loader) load(ctx context.Context) error {
 // loader holds the state of one run.
 type loader struct {
 	Config
-	reader  rowReader
+	reader rowReader
+	// kept has the batches after a survey that could keep them all. Its reader has then taken the place of firstReader.
+	kept        *keptFile
+	firstReader rowReader
+
 	session *client.Load
 	mapping *mapping
 	rejects *rejectFile
@@ -403,6 +407,9 @@ func (l *loader) open(ctx context.Context) (err error) {
 	}
 	l.mapping = newMapping(sch, l.Stmt, opt, l.file, l.reader, with)
 	l.mapping.awaitCommitted = l.awaitCommitted
+	if isUpload := l.began == 0; !isUpload { // a server's memory belongs to its data
+		l.mapping.useKept = l.useKept
+	}
 	l.mapping.find = l.findContacts
 	l.mapping.peek = l.peekContacts
 	if !opt.Dialect.ExactIDs {
@@ -456,7 +463,7 @@ func (l *loader) start(ctx context.Context, sch *schema.Schema) (err error) {
 		return nil
 	}
 	l.operation.begin(ctx, l.session.Key)
-	l.rejects, err = openRejects(l.Stmt.RejectsTo, l.file.paths(), fileOf(l.reader), l.session.Rejected)
+	l.rejects, err = openRejects(l.Stmt.RejectsTo, l.file.paths(), l.fileOf(), l.session.Rejected)
 	return err
 }
 
@@ -465,8 +472,10 @@ func (l *loader) close() {
 	if l.mapping != nil {
 		l.mapping.repeats.close()
 	}
-	if l.reader != nil {
-		_ = l.reader.Close()
+	for _, r := range []rowReader{l.reader, l.firstReader} {
+		if r != nil {
+			_ = r.Close()
+		}
 	}
 	if err := l.rejects.close(); err != nil {
 		l.report.note(fmt.Sprintf("the list of rejected rows is not whole: %v", err))

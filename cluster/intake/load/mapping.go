@@ -32,6 +32,7 @@ type mapping struct {
 	repeats        *repeatFinder               // nil unless the survey is to look for repeated rows
 	surveyed       bool                        // the inference pass has run or was unnecessary
 	awaitCommitted func(context.Context) error // waits until all earlier blocks are committed
+	useKept        func(*keptFile, int64)      // nil if the survey is to keep no batches
 	find, peek     ingest.Find
 	findIDs        ingest.FindIDs // nil with ids = 'exact'
 	fit            func(context.Context, []write.Field) (*schema.Schema, error)
@@ -89,12 +90,19 @@ func (m *mapping) survey(ctx context.Context, first *tabular.Batch) error {
 		return nil
 	}
 	opt := m.options.Options
-	opt.Unhashed = true
+	_, size := m.reader.Progress()
+	keeps := m.useKept != nil && (first.Full || m.file.parts != nil) && size <= maxKeptBytes
+	opt.Unhashed = !keeps
 	again, err := m.file.openAll(opt)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = again.Close() }()
+	kept := &keptFile{reader: again}
+	defer func() {
+		if m.reader != again {
+			_ = again.Close()
+		}
+	}()
 	err = m.rows.Survey(ctx, func() (*tabular.Batch, error) {
 		b, err := again.Next()
 		if err != nil && !errors.Is(err, io.EOF) {
@@ -105,12 +113,19 @@ func (m *mapping) survey(ctx context.Context, first *tabular.Batch) error {
 		if err == nil {
 			m.repeats.add(b, fileOf(again))
 		}
+		if err == nil && keeps && !kept.add(b) {
+			keeps, kept = false, nil
+		}
 		return b, err
 	})
 	if err != nil {
 		return err
 	}
 	m.repeats.end()
+	if keeps {
+		m.reader = again
+		m.useKept(kept, first.First)
+	}
 	return m.checkGuesses(again)
 }
 

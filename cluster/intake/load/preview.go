@@ -147,7 +147,7 @@ func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Res
 		}
 		l.report.suppressed += int64(res.Refused)
 		l.report.count(counts)
-		done, total := l.reader.Progress()
+		done, total := l.progress()
 		l.Progress.Update(l.report.read, done, total)
 
 		b, err = l.nextBatch()

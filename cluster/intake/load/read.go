@@ -30,7 +30,7 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 	}()
 	emit := func(b block) error {
 		b.number = l.mapped
-		b.read, b.total = l.reader.Progress()
+		b.read, b.total = l.progress()
 		if !l.reserveBuffer(ctx, &b) || !send(ctx, out, b) {
 			return ctx.Err()
 		}
@@ -51,7 +51,7 @@ func (l *loader) readAll(ctx context.Context, out chan<- block) {
 
 // nextBatch reads a batch for a load or a dry run, and notes what the warnings need to know of it.
 func (l *loader) nextBatch() (*tabular.Batch, error) {
-	batch, err := l.reader.Next()
+	batch, err := l.readBatch()
 	if errors.Is(err, io.EOF) {
 		l.file.wasRead = true
 	}
