@@ -178,7 +178,10 @@ func copyInput(ctx context.Context, cfg Config, file *input, report *Report) err
 var errFileChanged = diag.New(diag.Conflict, diag.Span{}, "a load of this file was cut off, and the file has changed since; it would be read from its first row")
 
 func newLoader(cfg Config, file *input, report *Report, op *operation) *loader {
-	return &loader{Config: cfg, file: file, report: report, operation: op, bufferSlots: make(chan struct{}, maxBufferedBytes/bufferSlotBytes), commitSignal: make(chan struct{}, 1)}
+	return &loader{
+		Config: cfg, file: file, report: report, operation: op, bufferSlots: make(chan struct{}, maxBufferedBytes/bufferSlotBytes),
+		commitSignal: make(chan struct{}, 1), awaitSignal: make(chan struct{}, 1),
+	}
 }
 
 // load performs one run.
@@ -263,6 +266,7 @@ type loader struct {
 	announced    uint64         // blocks of which the server has the hash
 	committed    checkpoint     // the committed prefix; guarded by mu
 	commitSignal chan struct{}  // signals that the committed prefix has grown
+	awaitSignal  chan struct{}  // signals that no block follows until the earlier ones are committed
 	overtaken    diff.Overtaken // of the committed blocks; guarded by mu
 	mapped       uint64         // blocks emitted by this run or committed by earlier ones
 }
@@ -276,11 +280,19 @@ func (l *loader) awaitCommitted(ctx context.Context) error {
 		if all {
 			return nil
 		}
+		signal(l.awaitSignal)
 		select {
 		case <-l.commitSignal:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+	}
+}
+
+func signal(to chan<- struct{}) {
+	select {
+	case to <- struct{}{}:
+	default:
 	}
 }
 
@@ -665,7 +677,7 @@ func (l *loader) sendAll(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	read := make(chan block, maxAnnounced)
-	ready := make(chan block, maxAnnounced)
+	ready := make(chan []block, 1)
 	others.Go(func() { l.readAll(ctx, read) })
 	others.Go(func() { l.announceAll(ctx, read, ready) })
 	return l.dispatchAll(ctx, ready)
@@ -699,42 +711,58 @@ func (l *loader) interrupted(err error) error {
 	return err
 }
 
-// The limit on blocks per announcement starts at initialAnnounced and doubles up to maxAnnounced.
+// Blocks travel in runs. An announcement, a request, an entry of the log and its commit each cost about as much as a block's rows do in one
+// group, and a shard's dictionaries stay in the processor's cache for the length of a commit.
 const (
+	// The limit on the blocks of a run starts at initialAnnounced, so that the server has work soon, and doubles up to maxAnnounced.
 	maxAnnounced     = 64
 	initialAnnounced = 4
+	// A run is awaited until it has fullRunBlocks or fullRunBytes, for at most runDelay. It then takes only the blocks that are ready.
+	fullRunBlocks = 16
+	fullRunBytes  = 8 << 20
+	runDelay      = 200 * time.Millisecond
 )
 
-// announceAll records block hashes on the server before the blocks are sent. It batches whichever blocks are ready, and overlaps
-// with the sending of earlier ones.
-func (l *loader) announceAll(ctx context.Context, read <-chan block, ready chan<- block) {
+// announceAll records block hashes on the server before the blocks are sent. It overlaps with the sending of earlier ones.
+func (l *loader) announceAll(ctx context.Context, read <-chan block, ready chan<- []block) {
 	defer close(ready)
 	most := initialAnnounced
 	for b := range read {
-		waiting := []block{b}
-		for more := true; more && len(waiting) < most && b.err == nil; {
-			select {
-			case next, ok := <-read:
-				more = ok
-				if ok {
-					waiting = append(waiting, next)
-					b = next
-				}
-			default:
-				more = false
-			}
-		}
+		run := l.awaitRun(b, read, most)
 		most = min(2*most, maxAnnounced)
-		err := l.announce(ctx, waiting)
-		for _, b := range waiting {
-			if err != nil {
-				b = block{err: err}
-			}
-			if !send(ctx, ready, b) || err != nil {
-				return
-			}
+		err := l.announce(ctx, run)
+		if err != nil {
+			run = []block{{err: err}}
+		}
+		if !send(ctx, ready, run) || err != nil {
+			return
 		}
 	}
+}
+
+// awaitRun returns a run of at most so many blocks.
+func (l *loader) awaitRun(first block, read <-chan block, most int) []block {
+	delay := time.NewTimer(runDelay)
+	defer delay.Stop()
+	run, size, mayWait := []block{first}, first.size(), true
+	for len(run) < most && run[len(run)-1].err == nil {
+		mayWait = mayWait && len(run) < fullRunBlocks && size < fullRunBytes
+		if !mayWait && len(read) == 0 { // this is the only receiver
+			break
+		}
+		select {
+		case next, isOpen := <-read:
+			if !isOpen {
+				return run
+			}
+			run, size = append(run, next), size+next.size()
+		case <-delay.C:
+			mayWait = false
+		case <-l.awaitSignal:
+			mayWait = false
+		}
+	}
+	return run
 }
 
 // announce announces the blocks that were not announced before.
@@ -787,12 +815,13 @@ const (
 )
 
 // slots returns the number of buffer slots that a block occupies. It is capped, so that an oversized block cannot deadlock.
-func (b *block) slots() int {
-	size := 0
+func (b *block) slots() int { return min(b.size(), maxBufferedBytes-1)/bufferSlotBytes + 1 }
+
+func (b *block) size() (bytes int) {
 	for _, part := range b.parts {
-		size += len(part)
+		bytes += len(part)
 	}
-	return min(size, maxBufferedBytes-1)/bufferSlotBytes + 1
+	return bytes
 }
 
 // reserveBuffer acquires a block's buffer slots, which acknowledge releases. It returns false if ctx ends first.
@@ -807,9 +836,9 @@ func (l *loader) reserveBuffer(ctx context.Context, b *block) bool {
 	return true
 }
 
-func send(ctx context.Context, out chan<- block, b block) bool {
+func send[T any](ctx context.Context, out chan<- T, value T) bool {
 	select {
-	case out <- b:
+	case out <- value:
 		return true
 	case <-ctx.Done():
 		return false
@@ -855,10 +884,7 @@ func (l *loader) acknowledge(b block, w *client.Written) error {
 	l.committed.rows += uint64(b.source)
 	l.committed.rejected += rejected
 	l.mu.Unlock()
-	select {
-	case l.commitSignal <- struct{}{}:
-	default:
-	}
+	signal(l.commitSignal)
 	for range b.slots() {
 		<-l.bufferSlots
 	}

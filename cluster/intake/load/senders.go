@@ -38,7 +38,7 @@ type senderPool struct {
 
 // sender sends one request at a time.
 type sender struct {
-	queue chan *inFlightBlock
+	queue chan []*inFlightBlock
 	took  []time.Duration // the commit latency of each request
 }
 
@@ -61,7 +61,7 @@ var errStopped = errors.New("an earlier block was refused")
 func (l *loader) newSenderPool(ctx context.Context) *senderPool {
 	f := &senderPool{loader: l}
 	for i := range f.senders {
-		f.senders[i].queue = make(chan *inFlightBlock, maxInFlight)
+		f.senders[i].queue = make(chan []*inFlightBlock, maxInFlight)
 		f.ended.Go(func() { f.run(ctx, i) })
 	}
 	return f
@@ -79,19 +79,27 @@ func (f *senderPool) close() {
 	}
 }
 
-// send queues a block on its senders. At most maxInFlight blocks may be in flight.
-func (f *senderPool) send(b block) *inFlightBlock {
-	s := &inFlightBlock{block: b, done: make(chan struct{})}
-	// The extra reference keeps a fast sender from closing done before all parts are queued.
-	s.left.Store(1)
-	for i, part := range b.parts {
-		if len(part) > 0 {
-			s.left.Add(1)
-			f.senders[i].queue <- s
+// send queues a run of blocks on their senders. At most maxInFlight blocks may be in flight.
+func (f *senderPool) send(run []block) (sent []*inFlightBlock) {
+	var bySender [maxSenders][]*inFlightBlock
+	for _, b := range run {
+		s := &inFlightBlock{block: b, done: make(chan struct{})}
+		s.left.Store(1)
+		for i, part := range b.parts {
+			if len(part) > 0 {
+				s.left.Add(1)
+				bySender[i] = append(bySender[i], s)
+			}
+		}
+		s.leave() // a block without parts is done
+		sent = append(sent, s)
+	}
+	for i, some := range bySender {
+		if some != nil {
+			f.senders[i].queue <- some
 		}
 	}
-	s.leave()
-	return s
+	return sent
 }
 
 func (s *inFlightBlock) leave() {
@@ -115,13 +123,23 @@ func (s *inFlightBlock) outcome() (*client.Written, error) {
 // run is the loop of sender i. It batches the queued blocks into requests.
 func (f *senderPool) run(ctx context.Context, i int) {
 	queue := f.senders[i].queue
-	for s := range queue {
-		list, size := []*inFlightBlock{s}, len(s.parts[i])
-		for len(list) < maxRequestBlocks && size < maxRequestBytes && len(queue) > 0 { // this is the only receiver
-			s = <-queue
-			list = append(list, s)
-			size = size + len(s.parts[i])
+	var waiting []*inFlightBlock
+	for {
+		if len(waiting) == 0 {
+			waiting = <-queue
 		}
+		for len(queue) > 0 { // this is the only receiver
+			waiting = append(waiting, <-queue...)
+		}
+		if len(waiting) == 0 {
+			return
+		}
+		n := 0
+		for size := 0; n < min(len(waiting), maxRequestBlocks) && size < maxRequestBytes; n++ {
+			size += len(waiting[n].parts[i])
+		}
+		list := waiting[:n]
+		waiting = waiting[n:]
 		err := errStopped
 		if !f.stopped.Load() {
 			err = f.sendList(ctx, i, list)
@@ -155,33 +173,40 @@ func (f *senderPool) sendList(ctx context.Context, sender int, list []*inFlightB
 }
 
 // dispatchAll sends blocks through a sliding window and acknowledges them in order.
-func (l *loader) dispatchAll(ctx context.Context, ready <-chan block) (failed error) {
+func (l *loader) dispatchAll(ctx context.Context, ready <-chan []block) (failed error) {
 	f := l.newSenderPool(ctx)
 	defer f.close()
 	var inFlight []*inFlightBlock
 	for ready != nil || len(inFlight) > 0 {
-		// A nil channel disables its case: an empty window has nothing to wait for, and a full one takes no block.
+		// A nil channel disables its case: an empty window has nothing to wait for, and a full one takes no run.
 		next, first := ready, (chan struct{})(nil)
 		if len(inFlight) > 0 {
 			first = inFlight[0].done
 		}
-		if len(inFlight) == maxInFlight {
+		if len(inFlight)+maxAnnounced > maxInFlight {
 			next = nil
 		}
 		select {
-		case b, more := <-next:
-			switch {
-			case !more:
+		case run, more := <-next:
+			if !more {
 				ready = nil
-			case b.err != nil: // earlier blocks must still commit
-				ready = nil
-				failed = b.err
-			case b.inOrder(), f.isSerial:
+				continue
+			}
+			if last := len(run) - 1; run[last].err != nil { // earlier blocks must still commit
+				ready, failed, run = nil, run[last].err, run[:last]
+			}
+			if !f.isSerial && !slices.ContainsFunc(run, func(b block) bool { return b.inOrder() }) {
+				inFlight = append(inFlight, f.send(run)...)
+				continue
+			}
+			if err := f.retryIndividually(ctx, inFlight, errStopped); err != nil {
+				return err
+			}
+			inFlight = nil
+			for _, b := range run {
 				if err := l.sendAlone(ctx, b); err != nil {
 					return err
 				}
-			default:
-				inFlight = append(inFlight, f.send(b))
 			}
 		case <-first:
 			w, err := inFlight[0].outcome()
