@@ -45,7 +45,10 @@ type Mapper struct {
 	version     *projection  // of the option time, or nil
 	where       *scalar.Expr // nil takes all rows
 	pool        change.Pooler
-	ofDays      []*plan.Cast // see decideDays
+	// These are the memory of full batches.
+	room   tabular.Room
+	pools  map[*projection]*change.ColumnPooler
+	ofDays []*plan.Cast // see decideDays
 
 	matches []Match   // of the rows of the batch, where the plan has By
 	finder  *idFinder // may be nil
@@ -194,6 +197,10 @@ type LookupRows struct {
 // errors are among the rejected rows.
 func (m *Mapper) Map(b *tabular.Batch) Result {
 	t := &mappedBatch{m: m, b: b, bad: map[int]badCell{}}
+	if b.Full { // more batches follow, and this one has taken the place of the last
+		m.room.Reset()
+		t.room = &m.room
+	}
 	t.filter()
 	t.checkKeys()
 	t.ids = t.optional(m.id)
@@ -243,9 +250,10 @@ func (m *Mapper) IDs(b *tabular.Batch) (change.Column, []tabular.RowError) {
 
 // mappedBatch is the working state for mapping one batch.
 type mappedBatch struct {
-	m   *Mapper
-	b   *tabular.Batch
-	bad map[int]badCell // by row index in the batch; the first error wins
+	m    *Mapper
+	b    *tabular.Batch
+	bad  map[int]badCell // by row index in the batch; the first error wins
+	room *tabular.Room   // may be nil
 
 	ids, keys, times, eventIDs *change.Column // nil where the mapping has none
 	sought                     change.Column  // under By, the values by which the rows have found ids
@@ -323,7 +331,7 @@ func (t *mappedBatch) checkKeys() {
 func (t *mappedBatch) checkObjects() {
 	for i := range t.b.Columns {
 		c := &t.b.Columns[i]
-		if !t.m.plan.Whole || !slices.Contains(c.Kinds, tabular.CellObjects) || t.m.takes(i) {
+		if !t.m.plan.Whole || !c.HasKind(tabular.CellObjects) || t.m.takes(i) {
 			continue
 		}
 		for row, kind := range c.Kinds {
@@ -457,7 +465,17 @@ func (t *mappedBatch) dictionaryEncode(col *change.Column, c *projection) {
 			return
 		}
 	}
-	t.m.pool.Pool(col)
+	if t.room == nil {
+		t.m.pool.Pool(col)
+		return
+	}
+	if t.m.pools == nil {
+		t.m.pools = map[*projection]*change.ColumnPooler{}
+	}
+	if t.m.pools[c] == nil {
+		t.m.pools[c] = &change.ColumnPooler{Pooler: &t.m.pool}
+	}
+	t.m.pools[c].Pool(col)
 }
 
 // skipNulls leaves created_at as it is where the file has none: it is never null.
@@ -481,7 +499,7 @@ func Unread(b *tabular.Batch) []tabular.RowError {
 // rejected returns the rows that are not in the part, by their number in the source.
 func (t *mappedBatch) rejected() []tabular.RowError {
 	out := Unread(t.b)
-	for i := range t.b.Rows {
+	for i := 0; i < t.b.Rows && len(t.bad) > 0; i++ {
 		if bad, ok := t.bad[i]; ok && !bad.filtered {
 			out = append(out, tabular.RowError{Row: t.b.Row[i], Line: t.b.Line[i], Column: bad.column, Reason: bad.reason, Question: bad.question, Cause: bad.cause})
 		}

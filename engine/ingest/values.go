@@ -46,7 +46,7 @@ var computed = &tabular.Form{Mark: scalar.Point}
 
 func (t *mappedBatch) converted(c *projection) change.Column {
 	from := &t.b.Columns[c.column]
-	col, errs := tabular.Convert(from, t.b.Rows, c.id, c.typ, t.m.env.Zone)
+	col, errs := t.room.Convert(from, t.b.Rows, c.id, c.typ, t.m.env.Zone)
 	for _, e := range errs {
 		_, wasRejected := t.bad[e.Row]
 		if e.Asks != "" { // no type widens for a value that is in doubt

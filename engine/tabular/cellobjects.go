@@ -123,7 +123,7 @@ func (o *cellObjects) add(b *Batch, row int) {
 		}
 	}
 	for _, c := range p.cells {
-		b.Columns[c.column].addCell(b.Rows, c)
+		b.Columns[c.column].addCell(b.Rows, &c)
 	}
 	for i := range b.Columns {
 		if c := &b.Columns[i]; c.Kinds != nil && len(c.Kinds) == b.Rows {

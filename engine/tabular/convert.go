@@ -1,6 +1,7 @@
 package tabular
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -29,13 +30,44 @@ type CellError struct {
 // A text is read by the column's Form, or by what these cells show if no Survey has decided that; an empty one is null for
 // every type but TEXT. Dates and times without a zone are of the zone. Nothing is rounded: what does not fit is an error.
 func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone) (change.Column, []CellError) {
-	cv := converter{in: c, rows: rows, form: c.Form, zone: zone, out: change.Column{ID: id, Type: t}}
+	return (*Room)(nil).Convert(c, rows, id, t, zone)
+}
+
+// Room is memory for the converted columns of one batch after the other. The zero value is ready, and nil stands for the heap.
+type Room struct {
+	arrays [][]int64
+	used   int
+}
+
+// Reset ends the life of all columns that were converted.
+func (r *Room) Reset() { r.used = 0 }
+
+// ints returns an empty array with room for so many.
+func (r *Room) ints(n int) []int64 {
+	if r == nil || n == 0 {
+		return slices.Grow([]int64(nil), n)
+	}
+	if r.used == len(r.arrays) {
+		r.arrays = append(r.arrays, nil)
+	}
+	array := &r.arrays[r.used]
+	r.used++
+	*array = slices.Grow(*array, n)
+	return (*array)[:0:n]
+}
+
+// Convert is the function Convert, whose result is valid until Reset.
+func (r *Room) Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone) (change.Column, []CellError) {
+	cv := converter{room: r, in: c, rows: rows, form: c.Form, zone: zone, out: change.Column{ID: id, Type: t}}
 	if rows > 0 && cv.shares() && !c.hasAlwaysNull(rows) {
 		cv.share(rows)
 		return cv.out, nil
 	}
 	if t.Kind == schema.KindText && c.hasOnlyStrings(rows) {
-		cv.out.Texts = change.Strings{Off: slices.Clone(c.Texts.Off[:rows+1]), Bytes: slices.Clone(c.Texts.Bytes[:c.Texts.Off[rows]])}
+		cv.out.Texts = change.Strings{Off: slices.Clip(c.Texts.Off[:rows+1]), Bytes: slices.Clip(c.Texts.Bytes[:c.Texts.Off[rows]])}
+		if len(c.Texts.Bytes) <= maxRecycledBytes { // another request may get the reader's memory
+			cv.out.Texts = change.Strings{Off: slices.Clone(cv.out.Texts.Off), Bytes: slices.Clone(cv.out.Texts.Bytes)}
+		}
 		return cv.out, nil
 	}
 	if rows > 0 && cv.convertWhole() {
@@ -55,12 +87,12 @@ func Convert(c *Column, rows int, id uint32, t schema.Type, zone *calendar.Zone)
 		cv.out.Floats = slices.Grow(cv.out.Floats, rows)
 	case schema.KindText:
 	default:
-		cv.out.Ints = slices.Grow(cv.out.Ints, rows)
+		cv.out.Ints = r.ints(rows)
 	}
 	if c.Unsupported != "" {
 		cv.out.Ops = make([]change.Op, 0, rows)
 	}
-	for i := range rows {
+	for i := cv.addUsual(0); i < rows; i = cv.addUsual(i + 1) {
 		cv.row(i)
 	}
 	return cv.out, cv.errs
@@ -85,8 +117,16 @@ func (c *Column) hasOnlyStrings(rows int) bool {
 	if rows == 0 || c.Kinds == nil || c.Valid != nil || c.Form.hasTextNulls() {
 		return false
 	}
-	return !slices.ContainsFunc(c.Kinds[:rows], func(k CellKind) bool { return k != CellText })
+	return c.countKind(rows, CellText) == rows
 }
+
+// countKind counts among the first rows of a column of JSON.
+func (c *Column) countKind(rows int, kind CellKind) int {
+	return bytes.Count(unsafe.Slice((*byte)(unsafe.SliceData(c.Kinds)), len(c.Kinds[:rows])), []byte{byte(kind)})
+}
+
+// HasKind says whether some cell is of a kind of JSON.
+func (c *Column) HasKind(kind CellKind) bool { return c.countKind(len(c.Kinds), kind) > 0 }
 
 // share takes over the column as a whole. Sets keep the order and the repetitions of their elements, which say nothing.
 func (cv *converter) share(rows int) {
@@ -116,6 +156,7 @@ func some[T any](s []T) []T {
 }
 
 type converter struct {
+	room *Room // may be nil
 	in   *Column
 	rows int
 	form *Form // of its texts
@@ -124,6 +165,7 @@ type converter struct {
 	errs []CellError
 
 	values []string // memory for those of one set
+	clock  clockReader
 }
 
 func (cv *converter) row(i int) {

@@ -17,9 +17,9 @@ func (cv *converter) convertWhole() bool {
 	var cells []int64
 	switch isExact := in.Type.Kind == schema.KindInt || in.Type.Kind == schema.KindDecimal; {
 	case in.Local && in.Type == to && to.Kind == schema.KindTimestamp && (in.Form == nil || in.Form.zone == nil):
-		cells = instantsOf(in.Ints[:cv.rows], in.Form.zoneOr(cv.zone))
+		cells = cv.instantsOf(in.Ints[:cv.rows], in.Form.zoneOr(cv.zone))
 	case isExact && to.Kind == schema.KindDecimal && to.Scale >= in.Type.Scale:
-		cells = withDecimals(in.Ints[:cv.rows], to.Scale-in.Type.Scale)
+		cells = cv.withDecimals(in.Ints[:cv.rows], to.Scale-in.Type.Scale)
 	}
 	if cells == nil {
 		return false
@@ -34,27 +34,41 @@ func (cv *converter) convertWhole() bool {
 	return true
 }
 
-// instantsOf returns the instants of local times. It asks the zone again only if a time is near a change of its offset.
-func instantsOf(locals []int64, zone *calendar.Zone) []int64 {
-	const margin = 3 * calendar.Day // more than two offsets differ by
-	if lo, hi := kernel.Bounds(locals); lo < calendar.FirstInstant+2*margin || hi > calendar.LastInstant-margin {
+// instantsOf returns the instants of local times, or nil if one may lie outside the calendar.
+func (cv *converter) instantsOf(locals []int64, zone *calendar.Zone) []int64 {
+	if lo, hi := kernel.Bounds(locals); lo < calendar.FirstInstant+2*offsetMargin || hi > calendar.LastInstant-offsetMargin {
 		return nil
 	}
-	instants := make([]int64, len(locals))
-	var from, until, offset int64 // the local times in between have this offset
+	instants := cv.room.ints(len(locals))[:len(locals)]
+	var offsets localOffsets
 	for i, local := range locals {
-		if local < from || local >= until {
-			offset = local - zone.Instant(local)
-			from = local
-			until = zone.NextOffset(local-margin) - margin
-		}
-		instants[i] = local - offset
+		instants[i] = offsets.instant(local, zone)
 	}
 	return instants
 }
 
+// offsetMargin is more than two offsets of a zone differ by.
+const offsetMargin = 3 * calendar.Day
+
+// localOffsets asks a zone again only if a time is earlier than the last ones, or near a change of the offset.
+type localOffsets struct {
+	from, until int64 // the local times in between have the offset
+	offset      int64
+}
+
+func (o *localOffsets) instant(local int64, zone *calendar.Zone) int64 {
+	if local < o.from || local >= o.until {
+		o.moveTo(local, zone)
+	}
+	return local - o.offset
+}
+
+func (o *localOffsets) moveTo(local int64, zone *calendar.Zone) {
+	*o = localOffsets{local, zone.NextOffset(local-offsetMargin) - offsetMargin, local - zone.Instant(local)}
+}
+
 // withDecimals returns numbers with so many more decimals, or nil if one may get too many digits.
-func withDecimals(numbers []int64, decimals uint8) []int64 {
+func (cv *converter) withDecimals(numbers []int64, decimals uint8) []int64 {
 	const tooLong = 1e18
 	factor := int64(1)
 	for range decimals {
@@ -63,7 +77,7 @@ func withDecimals(numbers []int64, decimals uint8) []int64 {
 	if lo, hi := kernel.Bounds(numbers); lo <= -tooLong/factor || hi >= tooLong/factor {
 		return nil
 	}
-	scaled := make([]int64, len(numbers))
+	scaled := cv.room.ints(len(numbers))[:len(numbers)]
 	for i, number := range numbers {
 		scaled[i] = number * factor
 	}

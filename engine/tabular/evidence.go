@@ -139,7 +139,7 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 	}
 	e.markedDigits = e.markedDigits || c.markedDigits
 	e.quotedMarkers = e.quotedMarkers || len(c.quotedMarkers) > 0
-	for i := 0; i < rows && (e.use.reads != 0 || e.wanted() != 0); i++ {
+	for i := 0; i < rows && (e.use.reads != 0 || e.wanted() != 0); i = e.addUsual(c, i+1, rows, lines, rejected) {
 		text := trimBlanks(c.Texts.At(i))
 		if c.Null(i) || len(text) == 0 {
 			continue
@@ -160,6 +160,9 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 			rejected[i] = true
 		}
 	}
+	if !c.HasKind(CellObjects) && !c.HasKind(CellSet) {
+		return
+	}
 	for i, kind := range c.Kinds {
 		if rejected != nil && rejected[i] {
 			continue
@@ -171,6 +174,37 @@ func (e *Evidence) add(c *Column, rows int, lines []int64, rejected []bool) {
 			e.arrays = true
 		}
 	}
+}
+
+// addUsual observes a run of plain numbers or of times with the year first, once nothing else is asked of the column's cells. It returns
+// the first row that is left. Evidence.cell would give the same for all of them.
+func (e *Evidence) addUsual(c *Column, row, rows int, lines []int64, rejected []bool) int {
+	wanted := e.wanted()
+	showsNothing := e.use.Declared && !e.use.Computed && e.days.zones == nil && e.form.Dates == nil // see dayEvidence.cell
+	if wanted != asNumber && (wanted != asDate || !showsNothing) || e.use.GivesType || e.form.nulls != "" || len(c.fractions) > 0 {
+		return row
+	}
+	first := row
+	for ; row < rows; row++ {
+		raw := c.Texts.At(row)
+		if len(raw) == 0 || raw[len(raw)-1] == ' ' || rejected != nil && rejected[row] {
+			break
+		}
+		text := unsafe.String(&raw[0], len(raw))
+		if wanted == asDate {
+			if text[0]-'1' > 8 || !yearFirst(text) || c.Kinds != nil && c.Kinds[row] != CellText {
+				break
+			}
+			continue
+		}
+		digits, decimals, isPlain := plainNumber(text)
+		if !isPlain || digits+decimals > longest || c.Kinds != nil && c.Kinds[row] != CellNumber {
+			break
+		}
+		e.numbers.plain(text, digits, decimals, c.Kinds != nil, lineOf(lines, row))
+	}
+	e.seen += int64(row - first)
+	return row
 }
 
 func trimBlanks(text []byte) []byte {

@@ -108,8 +108,10 @@ func (l *lineBuffer) next() (text []byte, line int64, long int64, err error) {
 	from := 0
 	for {
 		if i := bytes.IndexByte(l.data()[from:], '\n'); i >= 0 {
-			line = l.line
-			return cutReturn(l.take(from + i + 1)[:from+i]), line, 0, nil
+			text, line = l.data()[:from+i], l.line
+			l.pos += len(text) + 1
+			l.line++
+			return cutReturn(text), line, 0, nil
 		}
 		if l.eof {
 			if len(l.data()) == 0 {

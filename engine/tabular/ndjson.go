@@ -380,7 +380,8 @@ func (r *jsonReader) element(b *Batch) {
 
 // addCells adds a row of the cells that were read.
 func (b *Batch) addCells(p *jsonParser, line int64) {
-	for _, c := range p.cells {
+	for i := range p.cells {
+		c := &p.cells[i]
 		col := &b.Columns[c.column]
 		if len(col.Kinds) > b.Rows {
 			b.undo()
@@ -389,7 +390,7 @@ func (b *Batch) addCells(p *jsonParser, line int64) {
 		}
 		col.addCell(b.Rows, c)
 	}
-	for i := range b.Columns {
+	for i := 0; len(p.cells) < len(b.Columns) && i < len(b.Columns); i++ {
 		if col := &b.Columns[i]; len(col.Kinds) == b.Rows {
 			col.absent(b.Rows)
 		}
@@ -398,7 +399,7 @@ func (b *Batch) addCells(p *jsonParser, line int64) {
 	b.addRow(line)
 }
 
-func (c *Column) addCell(row int, v cell) {
+func (c *Column) addCell(row int, v *cell) {
 	if v.null {
 		c.null(row)
 		return

@@ -101,6 +101,7 @@ type jsonParser struct {
 	halved   map[uint64]bool // Batch.halved, if this object has added to it
 	halves   int             // of surrogate pairs, replaced so far
 	guess    int             // where in the batch's columns the next key probably is
+	shape    objectShape
 }
 
 // follow has an empty parser read as some options say.
@@ -154,7 +155,7 @@ func (p *jsonParser) short() bool { return p.at >= len(p.text) }
 func (p *jsonParser) document() error {
 	p.space()
 	if p.at < len(p.text) && p.text[p.at] == '{' {
-		return p.object(1)
+		return p.shapedObject()
 	}
 	kind, text, _, err := p.value(1)
 	switch {
@@ -294,6 +295,9 @@ func (p *jsonParser) member(depth int) error {
 	}
 	i, err := p.columnAt(p.batch)
 	p.cells = append(p.cells, cell{i, kind, null, text})
+	if p.shape.isLearning {
+		p.shape.values = append(p.shape.values, shapeValue{column: i, depth: depth, at: Span{from, p.at}})
+	}
 	return err
 }
 

@@ -1,6 +1,8 @@
 package change
 
 import (
+	"slices"
+
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/storage/schema"
@@ -15,55 +17,64 @@ const (
 
 // Pooler gives columns dictionaries. It is not for concurrent use.
 type Pooler struct {
-	slots []uint32 // code + 1, by the text's hash
-	texts Strings
-	codes []uint32
+	slots  []uint32 // code + 1, by the text's hash
+	firsts []uint32 // by code, where its text first stands
 }
 
 // Pool gives a TEXT or SET column a dictionary if its texts repeat. Other columns stay as they are.
-func (p *Pooler) Pool(c *Column) {
-	n := c.Texts.Len()
-	if c.Type.Kind != schema.KindText && c.Type.Kind != schema.KindSet || c.Codes != nil || n < poolLeast || !p.fill(&c.Texts) {
-		return
-	}
-	c.Texts = Strings{Off: append([]uint32(nil), p.texts.Off...), Bytes: append([]byte(nil), p.texts.Bytes...)}
-	c.Codes = append(make([]uint32, 0, n), p.codes...)
+func (p *Pooler) Pool(c *Column) { (&ColumnPooler{Pooler: p}).Pool(c) }
+
+// ColumnPooler is for one column of batch after batch. A dictionary is valid until the next call.
+type ColumnPooler struct {
+	*Pooler
+	texts Strings
+	codes []uint32
+	skips int // so many more batches are not tried, since the last one's texts did not repeat
 }
 
-// fill makes a dictionary of texts and their codes; false if there are too many different ones.
-func (p *Pooler) fill(texts *Strings) bool {
+// Pool is Pooler.Pool.
+func (p *ColumnPooler) Pool(c *Column) {
+	const skipsAfterFailure = 7
+	switch {
+	case c.Type.Kind != schema.KindText && c.Type.Kind != schema.KindSet || c.Codes != nil || c.Texts.Len() < poolLeast:
+	case p.skips > 0:
+		p.skips--
+	case p.number(&c.Texts):
+		p.texts.Off, p.texts.Bytes = p.texts.Off[:0], p.texts.Bytes[:0]
+		for _, first := range p.firsts {
+			p.texts.Append(c.Texts.At(int(first)))
+		}
+		c.Texts, c.Codes = Strings{slices.Clip(p.texts.Off), slices.Clip(p.texts.Bytes)}, slices.Clip(p.codes)
+	default:
+		p.skips = skipsAfterFailure
+	}
+}
+
+// number gives texts their codes; false if there are too many different ones.
+func (p *ColumnPooler) number(texts *Strings) bool {
 	n := texts.Len()
 	size := 4096
 	for size < 2*(poolSpare+n/4+1) {
 		size *= 2
 	}
-	if len(p.slots) != size {
-		p.slots = make([]uint32, size)
-	} else {
-		clear(p.slots)
-	}
-	p.texts.Off, p.texts.Bytes, p.codes = p.texts.Off[:0], p.texts.Bytes[:0], p.codes[:0]
-	for i := range n {
-		p.codes = append(p.codes, p.code(texts.At(i)))
-		if p.texts.Len() > poolSpare+i/4 {
-			return false
+	p.slots = slices.Grow(p.slots[:0], size)[:size]
+	clear(p.slots)
+	p.firsts, p.codes = p.firsts[:0], slices.Grow(p.codes[:0], n)[:n]
+	slots, mask := p.slots, uint64(size-1)
+	for i := range p.codes {
+		text := texts.At(i)
+		at := xxh3.Hash(text) & mask
+		for slots[at] != 0 && string(texts.At(int(p.firsts[slots[at]-1]))) != string(text) {
+			at = (at + 1) & mask
 		}
-	}
-	return 2*p.texts.Len() <= n
-}
-
-// code returns the code of a text, which is made if there is none.
-func (p *Pooler) code(text []byte) uint32 {
-	mask := uint64(len(p.slots) - 1)
-	for h := xxh3.Hash(text) & mask; ; h = (h + 1) & mask {
-		s := p.slots[h]
-		if s == 0 {
-			p.texts.Append(text)
-			p.slots[h] = uint32(p.texts.Len())
-			return uint32(p.texts.Len()) - 1
+		if slots[at] == 0 {
+			p.firsts = append(p.firsts, uint32(i))
+			slots[at] = uint32(len(p.firsts))
+			if len(p.firsts) > poolSpare+i/4 {
+				return false
+			}
 		}
-		if string(p.texts.At(int(s-1))) == string(text) {
-			return s - 1
-		}
+		p.codes[i] = slots[at] - 1
 	}
+	return 2*len(p.firsts) <= n
 }
