@@ -12,8 +12,8 @@ import (
 
 // keyIndex finds the row of an id. It is a directory of sub-tables by the top bits of the id's hash. A slot
 // of a sub-table has 32 bits: the row in as many as rows need, and bits of the hash in the others. The ids
-// themselves stay in their column. A sub-table grows by a third or a half up to maxSub slots and then splits
-// in two, so no insert moves more than maxSub entries (about half a millisecond). Loads lie between 7/12 and
+// themselves stay in their column. A sub-table grows by a third or a half up to maxSub slots, the first one by
+// doubling, and then splits in two, so no insert moves more than maxSub entries (about half a millisecond). Loads lie between 7/12 and
 // 7/8, which makes 4.6 to 6.9 bytes a contact.
 type keyIndex struct {
 	arena *slab.Arena
@@ -265,6 +265,8 @@ func (x *keyIndex) makeRoom(v *View, s *subTable) {
 	switch {
 	case 2*s.tombs > s.used:
 		x.rebuild(v, s, size)
+	case size < maxSub && s.depth == 0: // the only sub-table is small, and moving its rows costs more than its room
+		x.rebuild(v, s, min(2*size, maxSub))
 	case size < maxSub || s.depth >= maxDepth:
 		x.rebuild(v, s, slotsFor(s.used+s.tombs))
 	default:

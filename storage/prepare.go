@@ -461,6 +461,9 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 	if err := p.resolveTracks(part, list, steps); err != nil {
 		return err
 	}
+	if n := len(p.s.match.entries); n > p.most {
+		return fmt.Errorf("the events bring %d contacts along, more than %d", n, p.most)
+	}
 	batches := make([]*tile.Batch, len(list))
 	p.steps = slices.Grow(p.steps, len(list))
 	for i, c := range list {
@@ -485,9 +488,6 @@ func (p *Prepared) track(part int, list []*change.Track) error {
 			}
 		}
 		p.steps = append(p.steps, st)
-	}
-	if n := len(p.s.match.entries); n > p.most {
-		return fmt.Errorf("the events bring %d contacts along, more than %d", n, p.most)
 	}
 	if dropped { // as if it had come before the drop: the contacts stay, the events vanish
 		return nil
@@ -540,6 +540,9 @@ func (p *Prepared) resolveTracks(part int, list []*change.Track, steps []trackSt
 			return err
 		}
 		list[i] = c
+		if len(p.s.match.entries) > p.most { // the caller refuses the change
+			break
+		}
 	}
 	return r.flush()
 }

@@ -197,16 +197,32 @@ func (d *Dict) rehash(n uint32) {
 		for ; code < n && found < together; code++ {
 			if !marked(d.gone, code) {
 				codes[found] = code
-				hashes[found] = xxh3.Hash(d.reader.Text(d, code))
 				found++
 			}
 		}
+		d.reader.hashAll(hashes[:found], d, codes[:found])
 		x.prefetch(hashes[:found])
 		for i := range found {
 			*x.freeSlot(hashes[i]) = x.entry(codes[i], hashes[i]) // no reader knows x yet
 		}
 	}
 	d.setIndex(x)
+}
+
+// hashAll sets the hashes of the texts of at most `together` ascending codes. Those of a packed segment are decoded in one go.
+func (r *TextReader) hashAll(hashes []uint64, d *Dict, codes []uint32) {
+	const decodedBytes = 8 << 10
+	var room [together]int32
+	for len(codes) > 0 {
+		texts, ends := d.AppendTexts(r.buf[:0], room[:0], codes, decodedBytes)
+		r.buf = texts
+		from := int32(0)
+		for i, end := range ends {
+			hashes[i] = xxh3.Hash(texts[from:end])
+			from = end
+		}
+		hashes, codes = hashes[len(ends):], codes[len(ends):]
+	}
 }
 
 // maxSlots is the size of the largest table that an image may have for so many texts. newIndex makes smaller ones.

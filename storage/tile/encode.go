@@ -26,7 +26,7 @@ type valueMemory struct {
 }
 
 // maxValueMemory is how many values a valueMemory keeps room for: those of a load's entry, twice.
-const maxValueMemory = 128 << 10
+const maxValueMemory = 256 << 10
 
 func (m *valueMemory) reset() {
 	if size := min(m.used, maxValueMemory); size > len(m.all) {
