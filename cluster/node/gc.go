@@ -21,7 +21,20 @@ const maxBallast = 128 << 20
 //
 // The ballast counts as live, and so keeps 64 MiB between collections while the heap is small. Without it, short statements
 // would spend a quarter of their time on hundreds of collections a second.
-func TuneCollector() { TuneCollectorWithin(0) }
+//
+// Allocating the ballast starts a collection, which would take a quarter of a short command. So it waits for the first one that the
+// program needs itself.
+func TuneCollector() {
+	const firstHeapPercent = 600 // of the runtime's least heap, 4 MiB, or of what is live
+	postponed.Do(func() {
+		if os.Getenv("GOGC") == "" {
+			debug.SetGCPercent(firstHeapPercent)
+			runtime.AddCleanup(new([]byte), TuneCollectorWithin, 0)
+		}
+	})
+}
+
+var postponed sync.Once
 
 // TuneCollectorWithin is TuneCollector for a process with a limit of memory in bytes, or 0. Below 1 GiB it keeps less garbage, which
 // counts against that limit as data does.

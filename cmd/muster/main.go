@@ -9,6 +9,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"reflect"
 	"strconv"
 	"syscall"
 
@@ -89,8 +90,7 @@ func run(ctx context.Context, args []string, io streams) int {
 
 func runCommand(ctx context.Context, args []string, io streams) int {
 	exited := -1
-	var c cli
-	parser, err := newParser(&c, kong.Writers(io.out, io.err),
+	parser, err := newParser(grammarOf(args[0]), kong.Writers(io.out, io.err),
 		kong.Exit(func(code int) { exited = code }), kong.BindTo(ctx, (*context.Context)(nil)), kong.Bind(io))
 	if err != nil {
 		fmt.Fprintln(io.err, err)
@@ -107,8 +107,18 @@ func runCommand(ctx context.Context, args []string, io streams) int {
 	return exitCode(parsed.Run(), io)
 }
 
-// newParser returns what reads a command line, the environment and the file of options into c.
-func newParser(c *cli, more ...kong.Option) (*kong.Kong, error) {
+// grammarOf returns a new cli, or only its command query. Scripts start that many times, and building the grammar of all commands would
+// take a third of each start.
+func grammarOf(command string) any {
+	if command != "query" {
+		return new(cli)
+	}
+	query, _ := reflect.TypeFor[cli]().FieldByName("Query")
+	return reflect.New(reflect.StructOf([]reflect.StructField{query})).Interface()
+}
+
+// newParser returns what reads a command line, the environment and the file of options into c, which points to a cli or a part of one.
+func newParser(c any, more ...kong.Option) (*kong.Kong, error) {
 	return kong.New(c, append(more, kong.Name("muster"), kong.Description(description), kong.ConfigureHelp(kong.HelpOptions{Compact: true}),
 		kong.UsageOnError(), kong.Configuration(optionsFile), kong.Vars{"leaves": strconv.Itoa(usualLeaves)})...)
 }
