@@ -39,22 +39,36 @@ type removal struct {
 	event  schema.EventID
 	emit   func(*change.DeleteEvents) error
 	part   *change.DeleteEvents
-	codes  map[uint32]uint32 // of the part's contacts, by row
-	events []uint32          // that match in the block at hand
-	hashes []uint64          // of these
+	chunk  int      // of the block at hand
+	codes  []uint32 // by row of that chunk: the contact's place in the part + 1, or 0
+	coded  []uint16 // the rows that have a code
+	events []uint32 // that match in the block at hand
+	hashes []uint64 // of these
 	id     []byte
 }
 
 func (r *removal) begin() {
-	r.part, r.codes = &change.DeleteEvents{Event: r.event}, map[uint32]uint32{}
+	r.part = &change.DeleteEvents{Event: r.event}
+	r.forgetCodes()
+}
+
+func (r *removal) forgetCodes() {
+	for _, row := range r.coded {
+		r.codes[row] = 0
+	}
+	r.coded = r.coded[:0]
 }
 
 func (r *removal) add(m eval.Matches) error {
+	if m.Chunk != r.chunk {
+		r.chunk = m.Chunk
+		r.forgetCodes()
+	}
 	r.events = kernel.AppendRowsFrom(r.events[:0], m.Bits, 0)
 	r.hashes = r.view.Events.ContentHashesOf(r.hashes[:0], m.Block, r.events)
 	rows := m.Block.Rows()
 	for i, e := range r.events {
-		r.one(uint32(m.Chunk)<<16|uint32(rows[e]), m.Block.Time(int(e)), r.hashes[i])
+		r.one(rows[e], m.Block.Time(int(e)), r.hashes[i])
 		if r.part.Rows() == MaxRemoval {
 			if err := r.flush(); err != nil {
 				return err
@@ -64,16 +78,18 @@ func (r *removal) add(m eval.Matches) error {
 	return nil
 }
 
-// one adds one event of the contact in a row.
-func (r *removal) one(row uint32, ms int64, hash uint64) {
-	code, ok := r.codes[row]
-	if !ok {
-		code = uint32(r.part.IDs.Len())
-		r.codes[row] = code
-		r.id = r.view.AppendID(r.id[:0], row)
-		r.part.IDs.Append(r.id)
+// one adds one event of the contact in a row of the chunk.
+func (r *removal) one(row uint16, ms int64, hash uint64) {
+	if missing := int(row) + 1 - len(r.codes); missing > 0 {
+		r.codes = append(r.codes, make([]uint32, missing)...)
 	}
-	r.part.Codes = append(r.part.Codes, code)
+	if r.codes[row] == 0 {
+		r.id = r.view.AppendID(r.id[:0], uint32(r.chunk)<<16|uint32(row))
+		r.part.IDs.Append(r.id)
+		r.codes[row] = uint32(r.part.IDs.Len())
+		r.coded = append(r.coded, row)
+	}
+	r.part.Codes = append(r.part.Codes, r.codes[row]-1)
 	r.part.Times = append(r.part.Times, ms)
 	r.part.Hashes = append(r.part.Hashes, hash)
 }

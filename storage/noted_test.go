@@ -76,7 +76,7 @@ func eventsOfChunks(s *Shard) change.Part {
 	for c := range s.Chunks() {
 		b := s.Tile(1, c).Blocks()[0]
 		d.Times = append(d.Times, b.Time(0))
-		d.Hashes = append(d.Hashes, s.Events.ContentHashes(nil, b)[0])
+		d.Hashes = append(d.Hashes, contentHashes(s.Events, b)[0])
 	}
 	return d
 }

@@ -416,7 +416,7 @@ func TestDeleteObjectsAsEvents(t *testing.T) {
 	d := &change.DeleteEvents{Event: petType}
 	for c := range z.s.Chunks() {
 		for _, b := range z.s.Tile(petType, c).Blocks() {
-			for i, h := range z.s.Events.ContentHashes(nil, b) {
+			for i, h := range contentHashes(z.s.Events, b) {
 				contact := string(z.s.ID(uint32(c<<16) | uint32(b.Rows()[i])))
 				if id, _ := z.object(tile.Ref{Block: b, Index: i}); id == "p1" {
 					d.IDs.AppendString(contact)

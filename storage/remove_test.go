@@ -121,7 +121,7 @@ func (d *diary) forget(event schema.EventID, n int) (*change.DeleteEvents, int) 
 		part.IDs.AppendString(id)
 		if line := d.s.Events.Timeline(nil, row); ok && len(line) > 0 && d.r.IntN(20) > 0 {
 			e := line[d.r.IntN(len(line))]
-			hash := d.s.Events.ContentHashes(nil, e.Block)[e.Index]
+			hash := contentHashes(d.s.Events, e.Block)[e.Index]
 			part.Times, part.Hashes = append(part.Times, e.Time), append(part.Hashes, hash)
 			h := whatIs(e)
 			if e.Event != event && h.v >= 0 {
@@ -297,7 +297,7 @@ func (d *diary) lastTwo(event schema.EventID) (a, b *change.DeleteEvents) {
 		for i, part := range parts {
 			e := line[len(line)-1-i]
 			part.IDs.AppendString(id)
-			part.Times, part.Hashes = append(part.Times, e.Time), append(part.Hashes, d.s.Events.ContentHashes(nil, e.Block)[e.Index])
+			part.Times, part.Hashes = append(part.Times, e.Time), append(part.Hashes, contentHashes(d.s.Events, e.Block)[e.Index])
 			d.leave(id, whatIs(e))
 		}
 	}
@@ -345,7 +345,7 @@ func TestDeleteEventsOnceMore(t *testing.T) {
 		track(1_700_000_000_000+i*1000, uint64(1+i))
 	}
 	b := s.Tile(2, 0).Blocks()[0]
-	hash := s.Events.ContentHashes(nil, b)[99]
+	hash := contentHashes(s.Events, b)[99]
 	last := b.Time(99)
 	if track(last+5, 100) != 0 {
 		t.Error("an id is taken twice")
@@ -444,4 +444,13 @@ func TestExistingRejected(t *testing.T) {
 	if len(r.Rejected) != 1 || r.Rejected[0].Row != 1 || r.Missing != 1 || r.Updated != 0 {
 		t.Errorf("%+v", r)
 	}
+}
+
+// contentHashes returns the hashes of all events of a block.
+func contentHashes(v *tile.View, b tile.Block) []uint64 {
+	events := make([]uint32, b.Len())
+	for i := range events {
+		events[i] = uint32(i)
+	}
+	return v.ContentHashesOf(nil, b, events)
 }

@@ -49,7 +49,7 @@ func TestCorrectionsKeepSerials(t *testing.T) {
 		t.Errorf("the correction by ids has done %+v", done)
 	}
 	replacement := track(false, []uint64{0}, 4)
-	hashes := s.Events.ContentHashes(nil, s.Events.Timeline(nil, 0)[0].Block)
+	hashes := contentHashes(s.Events, s.Events.Timeline(nil, 0)[0].Block)
 	apply(&change.DeleteEvents{Event: buy, IDs: replacement.IDs, Times: []int64{1}, Hashes: hashes[:1]}, replacement)
 
 	var image bytes.Buffer

@@ -243,7 +243,7 @@ func contact(ids *Strings, codes []uint32, i int) []byte {
 }
 
 // DeleteEvents removes events of one type. Each row removes one event of its contact with its time and
-// content (tile.Block.ContentHashes), the first to arrive of those that are equal; a row that finds none is
+// content (tile.View.ContentHashesOf), the first to arrive of those that are equal; a row that finds none is
 // counted as Missing. An event whose type lost a property after the hash was taken may not be found.
 //
 // If the next part is a Track of the same type with the same contacts row by row, each of its rows corrects the event that is removed.

@@ -39,6 +39,50 @@ func (h *ValueHasher) Hash(c *Chunk, i int) uint64 {
 	return splitmix.Mix(uint64(c.Int(i)))
 }
 
+// AddHashes adds to sums[i] the hash of rows[i], mixed with a seed. A null adds nothing.
+func (h *ValueHasher) AddHashes(sums []uint64, c *Chunk, rows []uint32, seed uint64) {
+	if c.typ.Kind == schema.KindText && c.enc != Plain {
+		h.addHashesOfCodes(sums, c, rows, seed)
+		return
+	}
+	for i, row := range rows {
+		if !c.Null(int(row)) {
+			sums[i] += splitmix.Mix(seed ^ h.Hash(c, int(row)))
+		}
+	}
+}
+
+// addHashesOfCodes reads several texts before it hashes the first, because a text that was just decoded is slow to read.
+func (h *ValueHasher) addHashesOfCodes(sums []uint64, c *Chunk, rows []uint32, seed uint64) {
+	const decodedBytes = 8 << 10
+	var codeRoom, placeRoom [FetchCodes]uint32
+	var endRoom [FetchCodes]int32
+	for i := 0; i < len(rows); {
+		codes, places := codeRoom[:0], placeRoom[:0]
+		for ; i < len(rows) && len(codes) < FetchCodes; i++ {
+			if c.Null(int(rows[i])) {
+				continue
+			}
+			if code := c.Code(int(rows[i])); int(code) < len(h.known) {
+				sums[i] += splitmix.Mix(seed ^ h.hashText(c.dict, code))
+			} else {
+				codes = append(codes, code)
+				places = append(places, uint32(i))
+			}
+		}
+		for len(codes) > 0 {
+			texts, ends := c.dict.AppendTexts(h.texts.buf[:0], endRoom[:0], codes, decodedBytes)
+			h.texts.buf = texts
+			from := int32(0)
+			for k, end := range ends {
+				sums[places[k]] += splitmix.Mix(seed ^ xxh3.Hash(texts[from:end]))
+				from = end
+			}
+			codes, places = codes[len(ends):], places[len(ends):]
+		}
+	}
+}
+
 func (h *ValueHasher) hashText(d *Dict, code uint32) uint64 {
 	if int(code) >= len(h.known) {
 		return xxh3.Hash(h.texts.Text(d, code))

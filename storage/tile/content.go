@@ -8,18 +8,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// ContentHashes appends to dst a hash of each of the block's events, taken of what a condition can ask of an
+// ContentHashesOf appends to dst a hash of each of some events of a block, taken of what a condition can ask of an
 // event beyond its contact and time: its id and those properties of the view's type that are not null.
 // Events of one type with equal contact, time and hash cannot be told apart, but for the one in 2^64 whose
 // hashes are equal by chance. The hash depends neither on the layout nor on the dictionaries of a shard.
-func (v *View) ContentHashes(dst []uint64, b Block) []uint64 {
-	from := len(dst)
-	dst = slices.Grow(dst, b.Len())[:from+b.Len()]
-	b.h.contents(dst[from:], nil, v.find(b.h.info.id).info)
-	return dst
-}
-
-// ContentHashesOf is ContentHashes of some of the block's events.
 func (v *View) ContentHashesOf(dst []uint64, b Block, events []uint32) []uint64 {
 	from := len(dst)
 	dst = slices.Grow(dst, len(events))[:from+len(events)]
@@ -27,30 +19,31 @@ func (v *View) ContentHashesOf(dst []uint64, b Block, events []uint32) []uint64 
 	return dst
 }
 
-// contents sets sums to the hashes of the contents of the events of sel; nil is all.
-func (h *header) contents(sums []uint64, sel []uint32, now *typeInfo) {
+// contents sets sums to the hashes of the contents of some events.
+func (h *header) contents(sums []uint64, events []uint32, now *typeInfo) {
 	clear(sums)
 	if ids := h.ids(); ids != nil {
-		for i := range sums {
-			if id := ids[nth(sel, i)]; id != 0 {
-				sums[i] = splitmix.Mix(id ^ 0x1D)
+		for i, e := range events {
+			if ids[e] != 0 {
+				sums[i] = splitmix.Mix(ids[e] ^ 0x1D)
 			}
 		}
 	}
-	h.addProps(sums, sel, now)
+	h.addProps(sums, events, now)
 }
 
-// nth returns event i of a selection; nil is all.
-func nth(sel []uint32, i int) int {
-	if sel == nil {
-		return i
+// allContents is contents of all events.
+func (h *header) allContents(sums []uint64, now *typeInfo) {
+	events := make([]uint32, len(sums))
+	for i := range events {
+		events[i] = uint32(i)
 	}
-	return int(sel[i])
+	h.contents(sums, events, now)
 }
 
 // addProps adds the hashes of the properties that the view's type has to the events'. The block may be
 // older than a drop.
-func (h *header) addProps(sums []uint64, sel []uint32, now *typeInfo) {
+func (h *header) addProps(sums []uint64, events []uint32, now *typeInfo) {
 	var values PropReader
 	var hasher column.ValueHasher
 	vectors := h.vectorList()
@@ -62,17 +55,13 @@ func (h *header) addProps(sums []uint64, sel []uint32, now *typeInfo) {
 		}
 		values.open(h, l, now)
 		seed := splitmix.Mix(uint64(p.id))
-		if sel == nil {
-			c := values.whole()
-			for i := range sums {
-				if !c.Null(i) {
-					sums[i] += splitmix.Mix(seed ^ hasher.Hash(c, i))
-				}
-			}
+		if !values.readsSingly(len(events)) {
+			hasher.AddHashes(sums, values.whole(), events, seed)
+			continue
 		}
-		for i, event := range sel {
+		for i, event := range events {
 			if c, e := values.at(int(event)); c != nil {
-				sums[i] += splitmix.Mix(seed ^ hasher.Hash(c, e))
+				hasher.AddHashes(sums[i:], c, []uint32{uint32(e)}, seed)
 			}
 		}
 	}

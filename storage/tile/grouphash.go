@@ -26,7 +26,7 @@ type blockHasher struct {
 
 func (h *blockHasher) hash(b Block, info *typeInfo) (sum uint64) {
 	h.contents = resize(h.contents, b.Len())
-	b.h.contents(h.contents, nil, info)
+	b.h.allContents(h.contents, info)
 	rows, ofType := b.Rows(), splitmix.Mix(uint64(info.id))
 	add := func(e uint32, position uint64) {
 		if contact := h.contacts[rows[e]]; contact != 0 {

@@ -68,6 +68,11 @@ func (r *PropReader) whole() *column.Chunk {
 	return &r.chunk
 }
 
+// readsSingly reports whether reading n values one by one costs less than unpacking all.
+func (r *PropReader) readsSingly(n int) bool {
+	return r.vector.packed > 0 && n <= 2+int(r.block.n)/singleCost
+}
+
 func (r *PropReader) at(i int) (*column.Chunk, int) {
 	h, l := r.block, r.vector
 	switch {
@@ -75,7 +80,7 @@ func (r *PropReader) at(i int) (*column.Chunk, int) {
 		return nil, 0
 	case r.isWhole:
 		return &r.chunk, i
-	case l.packed == 0 || r.singles > 2+int(h.n)/singleCost:
+	case !r.readsSingly(r.singles):
 		return r.whole(), i
 	}
 	r.singles++

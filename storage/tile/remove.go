@@ -1,7 +1,6 @@
 package tile
 
 import (
-	"cmp"
 	"math/bits"
 	"slices"
 
@@ -14,7 +13,7 @@ type Removal struct {
 	Event  schema.EventID
 	Rows   []uint32 // shard row of each event's contact
 	Times  []int64  // ms
-	Hashes []uint64 // as View.ContentHashes gives them
+	Hashes []uint64 // as View.ContentHashesOf gives them
 	ByID   bool     // Hashes are the ids of the events, whatever their content
 
 	// Removed is nil, or is as long as Rows and gets what each element has removed.
@@ -27,35 +26,10 @@ type Removed struct {
 	Serial uint64 // 0 is none
 }
 
-// victim is what is known of events to remove.
-type victim struct {
-	slot int // of the block
-	row  uint16
-	n    int // events that are equal
-	ms   int64
-	hash uint64
-}
-
-func compareVictims(a, b victim) int {
-	switch {
-	case a.slot != b.slot:
-		return a.slot - b.slot
-	case a.row != b.row:
-		return int(a.row) - int(b.row)
-	case a.ms != b.ms:
-		return cmp.Compare(a.ms, b.ms)
-	}
-	return cmp.Compare(a.hash, b.hash)
-}
-
-// momentOf orders events by their row, and then by their time, which is below MaxTime.
-func momentOf(row uint16, ms int64) uint64 { return uint64(row)<<48 | uint64(ms) }
-
 // lostEvent is an event that was removed.
 type lostEvent struct {
-	row          uint16
-	ms           int64
-	hash, serial uint64
+	row uint16
+	ms  int64
 }
 
 // Remove removes events and returns how many it found. What is left keeps its total order. It copies
@@ -77,46 +51,29 @@ func (tx *Tx) Remove(r *Removal) (removed int) {
 
 // removeFrom removes those of the elements that lie in one tile.
 func (tx *Tx) removeFrom(d *draft, r *Removal, elements []uint32) int {
-	victims := make([]victim, 0, len(elements))
-	for _, e := range elements {
-		if ms := r.Times[e]; ms >= 0 && ms < MaxTime {
-			if slot := d.find(d.info.keptAt(r.Rows[e], ms)); slot >= 0 {
-				victims = append(victims, victim{slot: slot, row: uint16(r.Rows[e]), n: 1, ms: ms, hash: r.Hashes[e]})
-			}
+	wanted := newVictims(r, len(elements))
+	var slots []int
+	for _, e := range slices.Backward(elements) {
+		ms := r.Times[e]
+		if ms < 0 || ms >= MaxTime {
+			continue
+		}
+		slot := d.find(d.info.keptAt(r.Rows[e], ms))
+		if slot < 0 {
+			continue
+		}
+		wanted.pushFront(e)
+		if len(slots) == 0 || slots[len(slots)-1] != slot {
+			slots = append(slots, slot)
 		}
 	}
-	slices.SortFunc(victims, compareVictims)
-	victims = joinEqual(victims)
+	slices.Sort(slots)
 	lost := make([]lostEvent, 0, len(elements))
-	for end := len(victims); end > 0; { // from the last block on: removing moves those behind
-		from := end - 1
-		for from > 0 && victims[from-1].slot == victims[end-1].slot {
-			from--
-		}
-		lost = tx.removeIn(d, victims[from:end], r.ByID, lost)
-		end = from
+	for _, slot := range slices.Backward(slices.Compact(slots)) { // removing a block moves those after it
+		lost = tx.removeIn(d, slot, wanted, lost)
 	}
 	tx.liveFewer(d, lost)
-	if r.Removed != nil {
-		r.noteRemoved(elements, lost)
-	}
 	return len(lost)
-}
-
-// noteRemoved gives each event that a tile has lost to the first element that names it and has none yet.
-func (r *Removal) noteRemoved(elements []uint32, lost []lostEvent) {
-	serials := make(map[victim][]uint64, len(lost))
-	for _, l := range lost {
-		v := victim{row: l.row, ms: l.ms, hash: l.hash}
-		serials[v] = append(serials[v], l.serial)
-	}
-	for _, e := range elements {
-		v := victim{row: uint16(r.Rows[e]), ms: r.Times[e], hash: r.Hashes[e]}
-		if left := serials[v]; len(left) > 0 {
-			r.Removed[e] = Removed{Found: true, Serial: left[0]}
-			serials[v] = left[1:]
-		}
-	}
 }
 
 // TimeOfID returns the time of a row's event that has an id, as the change so far leaves it. Of several it takes the latest.
@@ -138,79 +95,38 @@ func (tx *Tx) TimeOfID(event schema.EventID, row uint32, id uint64) (ms int64, f
 	return ms, found
 }
 
-// joinEqual makes one of equal victims, which are neighbours.
-func joinEqual(sorted []victim) []victim {
-	out := sorted[:0]
-	for _, v := range sorted {
-		if n := len(out); n > 0 && compareVictims(out[n-1], v) == 0 {
-			out[n-1].n++
-			continue
-		}
-		out = append(out, v)
-	}
-	return out
-}
-
-// removeIn removes victims of one block and appends them to lost.
-func (tx *Tx) removeIn(d *draft, victims []victim, byID bool, lost []lostEvent) []lostEvent {
-	h := d.blocks[victims[0].slot].h
-	found, suspects := h.among(victims)
-	if len(found) == 0 {
+// removeIn removes the victims that one block has, and appends them to lost.
+func (tx *Tx) removeIn(d *draft, slot int, wanted *victims, lost []lostEvent) []lostEvent {
+	b, r := d.blocks[slot], wanted.removal
+	suspects := wanted.suspectsIn(b)
+	if len(suspects) == 0 {
 		return lost
 	}
-	sums := make([]uint64, len(found))
-	if !byID {
-		h.contents(sums, found, d.info)
-	} else if ids := (Block{h}).IDs(); ids != nil {
-		for i, e := range found {
-			sums[i] = ids[e]
-		}
+	hashes := make([]uint64, len(suspects))
+	if !r.ByID {
+		b.h.contents(hashes, suspects, d.info)
+	} else if ids := b.IDs(); ids != nil {
+		pick(hashes, ids, suspects)
 	}
-	keep := make([]uint32, 0, h.n)
-	for e := range h.n {
-		if len(found) > 0 && found[0] == e {
-			alike, hash := suspects[0], sums[0]
-			found, suspects, sums = found[1:], suspects[1:], sums[1:]
-			i, ok := slices.BinarySearchFunc(alike, hash, func(v victim, hash uint64) int { return cmp.Compare(v.hash, hash) })
-			if ok && alike[i].n > 0 {
-				alike[i].n--
-				lost = append(lost, lostEvent{alike[i].row, alike[i].ms, hash, Block{h}.Serial(int(e))})
-				continue
-			}
-		}
-		keep = append(keep, e)
-	}
-	if len(keep) < int(h.n) {
-		tx.keepOnly(d, victims[0].slot, keep)
-	}
-	return lost
-}
-
-// among returns the events of a block that have the row and the time of some victims, which are sorted. suspects has those victims for
-// each event.
-func (h *header) among(victims []victim) (events []uint32, suspects [][]victim) {
-	var asked [chunkRows / 64]uint64
-	moments := make([]uint64, 0, len(victims))
-	starts := make([]int, 0, len(victims)+1) // of the victims of each moment
-	for i, v := range victims {
-		asked[v.row>>6] |= 1 << (v.row & 63)
-		if moment := momentOf(v.row, v.ms); i == 0 || moment != moments[len(moments)-1] {
-			moments = append(moments, moment)
-			starts = append(starts, i)
-		}
-	}
-	starts = append(starts, len(victims))
-	events, suspects = make([]uint32, 0, len(victims)), make([][]victim, 0, len(victims))
-	for e, r := range h.rows() {
-		if asked[r>>6]>>(r&63)&1 == 0 {
+	all, rows := tx.s.scr.all(b.Len()), b.Rows()
+	keep, from := make([]uint32, 0, b.Len()), uint32(0)
+	for i, e := range suspects {
+		ms := b.Time(int(e))
+		element, found := wanted.take(rows[e], ms, hashes[i])
+		if !found {
 			continue
 		}
-		if i, ok := slices.BinarySearch(moments, momentOf(r, Block{h}.Time(e))); ok {
-			events = append(events, uint32(e))
-			suspects = append(suspects, victims[starts[i]:starts[i+1]])
+		if r.Removed != nil {
+			r.Removed[element] = Removed{Found: true, Serial: b.Serial(int(e))}
 		}
+		lost = append(lost, lostEvent{rows[e], ms})
+		keep = append(keep, all[from:e]...)
+		from = e + 1
 	}
-	return events, suspects
+	if from > 0 {
+		tx.keepOnly(d, slot, append(keep, all[from:]...))
+	}
+	return lost
 }
 
 // liveFewer takes removed events out of the draft's lifetime columns. Rows that lost their last event have
@@ -225,39 +141,56 @@ func (tx *Tx) liveFewer(d *draft, lost []lostEvent) {
 		return
 	}
 	ops := make([]lifeOp, 0, 2*len(lost))
-	var stale [chunkRows / 64]uint64
+	latest := &tx.s.scr.rows
+	latest.reset()
 	for _, l := range lost {
 		ops = append(ops, lifeOp{ms: -1, row: l.row, add: -1})
-		if last, _ := d.life.Last(l.row); len(d.ops) > 0 || l.ms >= last { // ops that wait may have changed it
-			stale[l.row>>6] |= 1 << (l.row & 63)
-		}
+		latest.put(lifeOp{ms: l.ms, row: l.row, add: 1})
 	}
-	ops = d.lasts(ops, &stale)
+	var stale [chunkRows / 64]uint64
+	lasts := lastReader{life: d.life}
+	latest.each(func(row uint16, _ int32, ms int64) {
+		if len(d.ops) > 0 || ms >= lasts.of(row) { // ops that wait may have changed it
+			stale[row>>6] |= 1 << (row & 63)
+		}
+	})
+	ops = d.lasts(ops, &stale, latest)
 	tx.live(d, len(ops), func(i int) lifeOp { return ops[i] })
 }
 
-// lasts appends the times of the last events of rows given as bits. Rows without events get nothing.
-func (d *draft) lasts(ops []lifeOp, rows *[chunkRows / 64]uint64) []lifeOp {
+// lasts appends the times of the last events of rows given as bits. Rows without events get nothing. latest is scratch.
+func (d *draft) lasts(ops []lifeOp, rows *[chunkRows / 64]uint64, latest *rowSums) []lifeOp {
 	left := 0
 	for _, w := range rows {
 		left += bits.OnesCount64(w)
 	}
-	at := map[uint16]int64{}
 	for i := len(d.blocks) - 1; i >= 0 && left > 0; i-- {
-		h := d.blocks[i].h
-		clear(at)
-		for e, r := range h.rows() {
+		b := d.blocks[i]
+		latest.reset()
+		for e, r := range b.Rows() {
 			if rows[r>>6]>>(r&63)&1 != 0 {
-				at[r] = max(at[r], Block{h}.Time(e))
+				latest.put(lifeOp{ms: b.Time(e), row: r, add: 1})
 			}
 		}
-		for _, r := range h.rows() { // not in the map's order
-			if rows[r>>6]>>(r&63)&1 != 0 {
-				rows[r>>6] &^= 1 << (r & 63)
-				left--
-				ops = append(ops, lifeOp{ms: at[r], row: r, exact: true})
-			}
-		}
+		latest.each(func(r uint16, _ int32, ms int64) {
+			rows[r>>6] &^= 1 << (r & 63)
+			left--
+			ops = append(ops, lifeOp{ms: ms, row: r, exact: true})
+		})
 	}
 	return ops
+}
+
+// lastReader reads the times of the last events of ascending rows, which all have events.
+type lastReader struct {
+	life *Life
+	at   int // of listed columns: the place of the previous row
+}
+
+func (r *lastReader) of(row uint16) int64 {
+	if r.life.arrays.Rows == nil {
+		return r.life.lastAt(int(row))
+	}
+	r.at += firstFrom(r.life.Rows()[r.at:], row)
+	return r.life.lastAt(r.at)
 }

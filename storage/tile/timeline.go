@@ -68,7 +68,7 @@ func (v *View) AddHashes(chunk int, sums []uint64) {
 // roll takes the block's events, by time and arrival, into the rows' hashes.
 func (h *header) roll(rolling []uint64, now *typeInfo, sorter *TimeSorter) {
 	sums := make([]uint64, h.n)
-	h.contents(sums, nil, now)
+	h.allContents(sums, now)
 	if h.info.object {
 		h.rollObjects(rolling, sums)
 		return
