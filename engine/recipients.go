@@ -23,12 +23,18 @@ type recipientIndex struct {
 // maxRecipientIndexes bounds those that former definitions of channels leave behind.
 const maxRecipientIndexes = 16
 
+// fetchedKeys is for how many look-ups in an index the processor waits at once.
+const fetchedKeys = 64
+
 // FindRecipients calls found, under the shard's latch, for each contact whose address has one of some keys (scalar.AddressOf). The address
 // must depend on attributes alone. If it is nil, the keys are those of persons. It returns the keys that too many contacts have had to
 // find them all.
 func (s *Shard) FindRecipients(address plan.Expr, env scalar.Env, keys []int64, found func(key int64, v *storage.View, row uint32)) (crowded []int64, err error) {
 	err = s.readRecipients(address, env, keys, func(index *recipientIndex, v *storage.View) {
-		for _, key := range keys {
+		for i, key := range keys {
+			if i%fetchedKeys == 0 {
+				index.Fetch(keys[i:min(i+fetchedKeys, len(keys))])
+			}
 			isComplete := index.Candidates(uint32(key), func(row uint32) {
 				if index.has(v, row, key) {
 					found(key, v, row)

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"math/bits"
+	"runtime"
 
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -120,6 +121,18 @@ func (x *RowIndex) grow(entries int) {
 			x.add(entry)
 		}
 	}
+}
+
+// Fetch brings into the processor's cache what Candidates reads first for some keys, whose low halves are their hashes.
+func (x *RowIndex) Fetch(keys []int64) {
+	if len(x.slots) == 0 {
+		return
+	}
+	var read uint64
+	for _, key := range keys {
+		read += x.slots[int(uint32(key))&(len(x.slots)-1)]
+	}
+	runtime.KeepAlive(read)
 }
 
 // Candidates calls each with every row that has or had a hash, as far as the index is up to date. complete is false if so many have

@@ -43,12 +43,14 @@ func targetGroups(q *plan.Query, sch *schema.Schema) []groupID {
 		return slices.DeleteFunc(slices.Clone(groupsOfBase(sch)), func(id groupID) bool { return !slices.Contains(read, id) })
 	}
 	// Only the batch of a trigger or a watch has Rows. Its contacts are mostly of one group.
-	if batch, ok := q.Where.(*plan.In); ok && q.From == 0 && batch.Rows != nil {
-		ids := make([]string, len(batch.Values))
-		for i := range ids {
-			ids[i] = batch.Values[i].S
+	for _, term := range plan.Terms(q.Where) {
+		if batch, ok := term.(*plan.In); ok && batch.Rows != nil {
+			ids := make([]string, len(batch.Values))
+			for i := range ids {
+				ids[i] = batch.Values[i].S
+			}
+			return groupsOfContacts(ids, sch)
 		}
-		return groupsOfContacts(ids, sch)
 	}
 	ids, ok := q.Asks()
 	if !ok {

@@ -44,7 +44,7 @@ func (t *EventTrigger) String() string {
 
 // Tree parses the clauses.
 func (t *EventTrigger) Tree() (*ast.TriggerEvent, error) {
-	stmt, err := parse.Statement("CREATE TRIGGER t " + t.String() + "\nPOST ''")
+	stmt, err := parse.Repeated("CREATE TRIGGER t " + t.String() + "\nPOST ''")
 	if err != nil {
 		return nil, err
 	}

@@ -129,7 +129,7 @@ func StoredFields(items []ast.Item, sch *schema.Schema, opt Options) (string, *n
 
 // ParseFields reads fields without their parentheses, as StoredFields writes them.
 func ParseFields(text string) ([]ast.Item, error) {
-	stmt, err := parse.Statement("WATCH SEGMENT s WITH (fields = (" + text + "\n))")
+	stmt, err := parse.Repeated("WATCH SEGMENT s WITH (fields = (" + text + "\n))")
 	if err != nil {
 		return nil, err
 	}

@@ -234,3 +234,24 @@ func BenchmarkShape(b *testing.B) {
 		b.Run(c.name+"/cached", func(b *testing.B) { benchmarkParse(b, c.text) })
 	}
 }
+
+func TestRepeatedEqualsFreshParse(t *testing.T) {
+	defer func(c *shapeCache) { shapes = c }(shapes)
+	shapes = newShapeCache()
+	for _, form := range []string{
+		"CREATE TRIGGER t ON EVENT e AS x AFTER CASE WHEN x.a = '%d' THEN x.due END WHERE DID f[b > %[1]d] WITHIN %[1]dd\nPOST ''",
+		"WATCH SEGMENT s WITH (fields = (a + %d AS b, '%[1]d' AS c\n))",
+	} {
+		before := len(shapes.entries)
+		for _, n := range []int{1, 1, 1, 200, 200, 200, 31} {
+			text := fmt.Sprintf(form, n)
+			got, err := Repeated(text)
+			if want, _ := Statement(text); err != nil || !reflect.DeepEqual(got, want) {
+				t.Fatalf("%s is parsed differently: %v", text, err)
+			}
+		}
+		if len(shapes.entries) == before {
+			t.Errorf("%s is not cached", form)
+		}
+	}
+}

@@ -28,6 +28,15 @@ func Statement(text string) (ast.Stmt, error) {
 	return s, err
 }
 
+// Repeated is Statement for a text without secrets that is parsed again and again. Like a query, it is served from a cache.
+func Repeated(text string) (ast.Stmt, error) {
+	s, err := scanText(text)
+	if err != nil {
+		return nil, err
+	}
+	return cached(shapes, s, startRule{statement: true}, func() (ast.Stmt, error) { return s.statement(ast.Muster) })
+}
+
 // statement reads one statement to the end of the text.
 func (p *parser) statement() (ast.Stmt, error) {
 	form, err := dispatch(p)
