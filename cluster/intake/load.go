@@ -373,13 +373,13 @@ func (w *Writer) storeRows(ctx context.Context, base, lookup string, b Block) (*
 		return nil, diag.New(diag.Conflict, diag.Span{}, "the look-up %s that the file is loaded into was dropped while the load ran", phrase.Name(lookup)).
 			WithHint("make it again and run the COPY again")
 	}
-	ch, err := tables.Decode(b.Change)
-	if err == nil && ch.Delete {
+	pieces, err := tables.Split(b.Change)
+	if err == nil && tables.Removes(b.Change) {
 		err = errors.New("a block removes rows")
 	}
 	if err != nil {
 		return nil, diag.New(diag.Invalid, diag.Span{}, "block %d cannot be taken: %v", b.Number, err)
 	}
-	done, err := w.store.ChangeRows(ctx, sch.Base, t.ID, ch)
+	done, err := w.store.ChangeEncodedRows(ctx, sch.Base, t.ID, pieces)
 	return &Result{Created: done.Created, Updated: done.Updated, Table: t.Name}, err
 }

@@ -495,7 +495,11 @@ func (in *upload) writeLookup(ctx context.Context, rows *ingest.LookupRows) erro
 	if !ok {
 		return wrongTargetKind(&Request{Base: in.base, Target: in.stmt.Target.Name}, "no look-up")
 	}
-	done, err := in.store.ChangeRows(ctx, in.sch.Base, t.ID, tables.FromFile(rows))
+	pieces, err := tables.Split(tables.EncodeFile(rows))
+	if err != nil {
+		return err
+	}
+	done, err := in.store.ChangeEncodedRows(ctx, in.sch.Base, t.ID, pieces)
 	in.total.Created += done.Created
 	in.total.Updated += done.Updated
 	return err

@@ -238,15 +238,20 @@ func (r *Rehearsal) Rewrite(ctx context.Context, q *plan.Query, _ *schema.Schema
 }
 
 // ChangeRows is that of Store.
-func (r *Rehearsal) ChangeRows(_ context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
+func (r *Rehearsal) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
+	return changeInPieces(ctx, r, base, id, ch)
+}
+
+// ChangeEncodedRows is that of Store.
+func (r *Rehearsal) ChangeEncodedRows(ctx context.Context, base schema.BaseID, id schema.TableID, pieces tables.Pieces) (tables.Done, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	rows := ch.Encode()
-	if err := r.reserveMemory(2 * len(rows)); err != nil { // in the table, and in the definitions of live segments
-		return tables.Done{}, err
-	}
-	res, err := r.do(&catalogCommand{Op: catalog.OpChangeRows, Base: base, Table: &catalog.TableChange{ID: id, Rows: rows}})
-	return res.Rows, err
+	return changeEach(ctx, base, id, pieces, func(_ context.Context, cmd *catalogCommand) (catalogResult, error) {
+		if err := r.reserveMemory(2 * len(cmd.Table.Rows)); err != nil { // in the table, and in the definitions of live segments
+			return catalogResult{}, err
+		}
+		return r.do(cmd)
+	})
 }
 
 // PublishTable is that of Store.

@@ -118,8 +118,8 @@ func (n *Node) checkQuota(req *writeRequest) error {
 }
 
 // checkQuotaOfRows is checkQuota for a look-up or list. sch may be nil. The refusals of a channel are always stored.
-func (n *Node) checkQuotaOfRows(ctx context.Context, sch *schema.Schema, id schema.TableID, ch *tables.Change) error {
-	if sch == nil || sch.Options.Quota == 0 || ch.Delete {
+func (n *Node) checkQuotaOfRows(ctx context.Context, sch *schema.Schema, id schema.TableID, pieces tables.Pieces) error {
+	if sch == nil || sch.Options.Quota == 0 || len(pieces) == 0 || pieces.Remove() {
 		return nil
 	}
 	if t := tableByID(sch, id); t == nil || t.Refusals {

@@ -22,6 +22,7 @@ type Store interface {
 	Rewrite(ctx context.Context, q *plan.Query, sch *schema.Schema, part func(arrow.Record) (*change.Upsert, error)) (Written, error)
 
 	ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error)
+	ChangeEncodedRows(ctx context.Context, base schema.BaseID, id schema.TableID, pieces tables.Pieces) (tables.Done, error)
 	PublishTable(ctx context.Context, base schema.BaseID, id schema.TableID, replace bool) (*schema.Schema, error)
 	DropBuildingTable(ctx context.Context, base schema.BaseID, id schema.TableID) error
 

@@ -34,17 +34,29 @@ type liveRows struct {
 //
 // It changes a few thousand rows at a time. After an error the earlier ones are done, as the result says.
 func (n *Node) ChangeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
-	done, err := n.changeRows(ctx, base, id, ch)
+	return changeInPieces(ctx, n, base, id, ch)
+}
+
+func changeInPieces(ctx context.Context, store Store, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
+	pieces, err := tables.Split(ch.Encode())
+	if err != nil {
+		return tables.Done{}, diag.New(diag.Internal, diag.Span{}, "%v", err)
+	}
+	return store.ChangeEncodedRows(ctx, base, id, pieces)
+}
+
+// ChangeEncodedRows is ChangeRows for a caller who has the bytes of the change.
+func (n *Node) ChangeEncodedRows(ctx context.Context, base schema.BaseID, id schema.TableID, pieces tables.Pieces) (tables.Done, error) {
+	done, err := n.changeRows(ctx, base, id, pieces)
 	if err != nil {
 		return done, err
 	}
 	return done, n.afterInputChange(ctx, n.cat.BaseByID(base), func(d *schema.Segment) bool { return slices.Contains(d.Tables, id) })
 }
 
-func (n *Node) changeRows(ctx context.Context, base schema.BaseID, id schema.TableID, ch *tables.Change) (tables.Done, error) {
-	pieces := splitRows(ch)
+func (n *Node) changeRows(ctx context.Context, base schema.BaseID, id schema.TableID, pieces tables.Pieces) (tables.Done, error) {
 	sch := n.cat.BaseByID(base)
-	if err := n.checkQuotaOfRows(ctx, sch, id, ch); err != nil {
+	if err := n.checkQuotaOfRows(ctx, sch, id, pieces); err != nil {
 		return tables.Done{}, err
 	}
 	if sch == nil || !live.Reads(sch, id) || !n.HoldsTransitions(sch) {
@@ -67,9 +79,9 @@ func (n *Node) changeRows(ctx context.Context, base schema.BaseID, id schema.Tab
 
 type proposeFunc func(context.Context, *catalogCommand) (catalogResult, error)
 
-func changeEach(ctx context.Context, base schema.BaseID, id schema.TableID, pieces []*tables.Change, propose proposeFunc) (total tables.Done, _ error) {
+func changeEach(ctx context.Context, base schema.BaseID, id schema.TableID, pieces tables.Pieces, propose proposeFunc) (total tables.Done, _ error) {
 	for _, piece := range pieces {
-		res, err := propose(ctx, &catalogCommand{Op: catalog.OpChangeRows, Base: base, Table: &catalog.TableChange{ID: id, Rows: piece.Encode()}})
+		res, err := propose(ctx, &catalogCommand{Op: catalog.OpChangeRows, Base: base, Table: &catalog.TableChange{ID: id, Rows: piece}})
 		if err != nil {
 			return total, err
 		}
@@ -84,7 +96,7 @@ func changeEach(ctx context.Context, base schema.BaseID, id schema.TableID, piec
 }
 
 // changeAndPropagate returns when all groups have the changed rows, if a live segment reads them.
-func (n *Node) changeAndPropagate(ctx context.Context, base schema.BaseID, id schema.TableID, pieces []*tables.Change, propose proposeFunc) (tables.Done, error) {
+func (n *Node) changeAndPropagate(ctx context.Context, base schema.BaseID, id schema.TableID, pieces tables.Pieces, propose proposeFunc) (tables.Done, error) {
 	done, err := changeEach(ctx, base, id, pieces, propose)
 	if err != nil {
 		return done, err
@@ -150,28 +162,4 @@ func (ls *liveSegments) admitRows(req liveRows) error {
 	}
 	pending.Add(bytes)
 	return nil
-}
-
-// The limits of one command, so that its rows fit when they are encoded as text, and it is quick to apply.
-const (
-	maxRowsOfCommand = 4096
-	maxRowBytes      = 512 << 10
-)
-
-// splitRows splits a change into pieces within those limits. A row that is larger than a piece becomes one by itself.
-func splitRows(ch *tables.Change) []*tables.Change {
-	var out []*tables.Change
-	from, size := 0, 0
-	for i := range ch.Rows {
-		s := ch.Rows[i].Size()
-		if i > from && (size+s > maxRowBytes || i-from == maxRowsOfCommand) {
-			out = append(out, &tables.Change{Delete: ch.Delete, Extended: ch.Extended, Checked: ch.Checked, Rows: ch.Rows[from:i]})
-			from, size = i, 0
-		}
-		size += s
-	}
-	if from < len(ch.Rows) {
-		out = append(out, &tables.Change{Delete: ch.Delete, Extended: ch.Extended, Checked: ch.Checked, Rows: ch.Rows[from:]})
-	}
-	return out
 }

@@ -83,6 +83,11 @@ func IntegerKey(key string) (int64, bool) {
 	if digits == "" || digits[0] < '1' || digits[0] > '9' {
 		return 0, key == "0"
 	}
+	for i := range len(digits) {
+		if digits[i]-'0' > 9 { // ParseInt would allocate an error
+			return 0, false
+		}
+	}
 	n, err := strconv.ParseInt(key, 10, 64)
 	return n, err == nil
 }

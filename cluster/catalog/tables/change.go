@@ -54,33 +54,39 @@ type Done struct {
 
 // Encode returns the bytes of a change.
 func (c *Change) Encode() []byte {
-	b := []byte{0}
+	b := c.appendHead(nil, len(c.Rows))
+	for i := range c.Rows {
+		b = c.appendRow(b, &c.Rows[i])
+	}
+	return b
+}
+
+func (c *Change) appendHead(b []byte, rows int) []byte {
+	var flags byte
 	if c.Delete {
-		b[0] = 1
+		flags = 1
 	} else if c.Extended {
-		b[0] = 2
+		flags = 2
 	}
 	if c.Checked {
-		b[0] |= checkedFlag
+		flags |= checkedFlag
 	}
-	b = binary.AppendUvarint(b, uint64(len(c.Rows)))
-	for i := range c.Rows {
-		b = c.Rows[i].append(b)
-		if IsExtended(b) {
-			b = c.Rows[i].appendExtension(b)
-		}
-		if c.Checked {
-			b = c.Rows[i].appendPrecondition(b)
-		}
+	return binary.AppendUvarint(append(b, flags), uint64(rows))
+}
+
+func (c *Change) appendRow(b []byte, r *Row) []byte {
+	b = r.append(b)
+	if c.Extended && !c.Delete {
+		b = r.appendExtension(b)
+	}
+	if c.Checked {
+		b = r.appendPrecondition(b)
 	}
 	return b
 }
 
 // Removes says whether the bytes are those of a change that removes rows.
 func Removes(b []byte) bool { return len(b) > 0 && b[0]&^checkedFlag == 1 }
-
-// IsExtended says whether the bytes are those of a change that is Extended.
-func IsExtended(b []byte) bool { return len(b) > 0 && b[0]&^checkedFlag == 2 }
 
 func (r *Row) appendExtension(b []byte) []byte {
 	b = append(b, byte(r.If))
@@ -135,38 +141,50 @@ func roomForCells(before []Cell, cells, rowsLeft int) []Cell {
 	return make([]Cell, 0, max(cells, min(cells*rowsLeft, shared)))
 }
 
-// Decode reads the bytes of a change, all of them, which the change aliases.
+// Decode reads the bytes of a change, all of them.
 func Decode(b []byte) (*Change, error) {
 	rd := &reader{b: string(b)}
-	c := &Change{Checked: IsChecked(b)}
-	switch flag := rd.take(1); flag {
-	case "\x00":
-	case "\x01", "\x05":
-		c.Delete = true
-	case "\x02", "\x06":
-		c.Extended = true
-	default:
-		rd.fail("flag %q", flag)
-	}
-	n := rd.uvarint()
+	c, n := rd.head()
 	if n > MaxChangeRows {
 		rd.fail("%d rows; a change has at most %d", n, MaxChangeRows)
 	}
 	c.Rows = slices.Grow(c.Rows, int(min(n, uint64(len(rd.b)-rd.at))))
 	var cells []Cell
 	for ; n > 0 && rd.err == nil; n-- {
-		c.Rows = append(c.Rows, rd.changed(&cells, int(n)))
-		if c.Extended {
-			rd.extension(&c.Rows[len(c.Rows)-1])
-		}
-		if c.Checked {
-			read := rd.changed(&cells, int(n))
-			rd.extension(&read)
-			c.Rows[len(c.Rows)-1].Read = read.Cells
-		}
+		c.Rows = append(c.Rows, rd.rowOf(c, &cells, int(n)))
 	}
 	rd.end()
 	return c, rd.err
+}
+
+// head reads what precedes the rows of a change, and their number.
+func (r *reader) head() (_ *Change, rows uint64) {
+	flag := r.take(1)
+	c := &Change{Checked: IsChecked([]byte(flag))}
+	switch flag {
+	case "\x00":
+	case "\x01", "\x05":
+		c.Delete = true
+	case "\x02", "\x06":
+		c.Extended = true
+	default:
+		r.fail("flag %q", flag)
+	}
+	return c, r.uvarint()
+}
+
+// rowOf reads a row with all that it has in a change. cells is as for changed.
+func (r *reader) rowOf(c *Change, cells *[]Cell, rowsLeft int) Row {
+	out := r.changed(cells, rowsLeft)
+	if c.Extended {
+		r.extension(&out)
+	}
+	if c.Checked {
+		read := r.changed(cells, rowsLeft)
+		r.extension(&read)
+		out.Read = read.Cells
+	}
+	return out
 }
 
 // changed reads a row. cells has those of the row before, and gets its own.

@@ -2,24 +2,36 @@ package tables
 
 import (
 	"slices"
+	"unsafe"
 
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/schema"
 )
 
-// FromFile returns the change that stores rows of a look-up that were read from a file.
-func FromFile(in *ingest.LookupRows) *Change {
-	ch := &Change{Rows: make([]Row, in.Keys.Len()), Extended: in.Inferred}
-	var cells []Cell
-	for i := range ch.Rows {
-		cells = roomForCells(cells, len(in.Columns), len(ch.Rows)-i)
+// EncodeFile returns the bytes of the change that stores rows of a look-up that were read from a file.
+func EncodeFile(in *ingest.LookupRows) []byte {
+	const sampleRows = 64 // tell how much room all rows need
+	ch, rows := Change{Extended: in.Inferred}, in.Keys.Len()
+	b := ch.appendHead(nil, rows)
+	var r Row
+	for i := range rows {
+		if i == sampleRows {
+			b = slices.Grow(b, min(len(b)*rows/sampleRows, maxPieceBytes))
+		}
+		r.Key, r.Cells = borrowed(in.Keys.At(i)), r.Cells[:0]
 		for c := range in.Columns {
-			col := &in.Columns[c]
-			if col.Op(i) != change.OpSkip {
-				cells = append(cells, Cell{Column: int(col.ID), Value: col.Stored(i)})
+			switch col := &in.Columns[c]; {
+			case col.Op(i) == change.OpSet && col.Type.Kind == schema.KindText:
+				r.Cells = append(r.Cells, Cell{Column: int(col.ID), Value: schema.Value{Kind: schema.KindText, S: borrowed(col.Text(i))}})
+			case col.Op(i) != change.OpSkip:
+				r.Cells = append(r.Cells, Cell{Column: int(col.ID), Value: col.Stored(i)})
 			}
 		}
-		ch.Rows[i] = Row{Key: string(in.Keys.At(i)), Cells: slices.Clip(cells)}
+		b = ch.appendRow(b, &r)
 	}
-	return ch
+	return b
 }
+
+// borrowed returns a text that is valid while the bytes stay as they are.
+func borrowed(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

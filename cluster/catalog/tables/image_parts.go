@@ -35,31 +35,38 @@ type imagePart struct {
 // imageParts encodes the rows once for each state of the table.
 func (t *Table) imageParts() []imagePart {
 	t.partsFound.Do(func() {
-		r := t.rows()
-		usual := min(max(1<<bits.Len64(uint64(r.bytes/partsPerTable)), leastPartBytes), mostPartBytes)
-		var part []byte
-		rows := 0
-		cut := func() {
-			t.parts = append(t.parts, imagePart{rows, sharedpart.ContentOf(part)})
-			part = part[:0]
-			rows = 0
-		}
-		var encoder rowEncoder
-		for e := range r.all {
-			before := len(part)
-			part = encoder.append(part, r, e)
-			rows++
-			// A row ends its part with a chance that is proportional to its size. The rows are ordered by the high bits of the hash.
-			isBoundary := int(Hash(r.key(e))&uint64(usual-1)) < len(part)-before
-			if isBoundary && len(part) >= usual/2 || len(part) >= 4*usual {
-				cut()
-			}
-		}
-		if rows > 0 {
-			cut()
+		if t.parts.Load() == nil {
+			_ = t.findParts(func(imagePart, []byte) error { return nil }) // only use can fail
 		}
 	})
-	return t.parts
+	return *t.parts.Load()
+}
+
+// findParts encodes the rows, calls use with each part and its bytes, and notes the parts in the table.
+func (t *Table) findParts(use func(imagePart, []byte) error) error {
+	r := t.rows()
+	usual := min(max(1<<bits.Len64(uint64(r.bytes/partsPerTable)), leastPartBytes), mostPartBytes)
+	var parts []imagePart
+	var part []byte
+	var encoder rowEncoder
+	rows, left := 0, r.n
+	for e := range r.all {
+		before := len(part)
+		part = encoder.append(part, r, e)
+		rows++
+		left--
+		// A row ends its part with a chance that is proportional to its size. The rows are ordered by the high bits of the hash.
+		isBoundary := int(Hash(encoder.key())&uint64(usual-1)) < len(part)-before
+		if isBoundary && len(part) >= usual/2 || len(part) >= 4*usual || left == 0 {
+			parts = append(parts, imagePart{rows, sharedpart.ContentOf(part)})
+			if err := use(parts[len(parts)-1], part); err != nil {
+				return err
+			}
+			part, rows = part[:0], 0
+		}
+	}
+	t.parts.Store(&parts)
+	return nil
 }
 
 // ImageBytes returns the length of the table's image.
@@ -76,6 +83,17 @@ func (t *Table) WriteInParts(w io.Writer, base schema.BaseID, id schema.TableID)
 	if _, err := w.Write(t.imageHead()); err != nil {
 		return err
 	}
+	writePart := func(p imagePart, write func(io.Writer) error) error {
+		return replica.WritePart(w, replica.Part{Name: sharedpart.Name(uint32(base), uint32(id), p.content), Shared: p.content}, write)
+	}
+	if t.parts.Load() == nil {
+		return t.findParts(func(p imagePart, encoded []byte) error {
+			return writePart(p, func(w io.Writer) error {
+				_, err := w.Write(encoded)
+				return err
+			})
+		})
+	}
 	r := t.rows()
 	next, stop := iter.Pull(r.all)
 	defer stop()
@@ -84,8 +102,7 @@ func (t *Table) WriteInParts(w io.Writer, base schema.BaseID, id schema.TableID)
 	// Most parts are stored already, so the walk goes only as far as the last one that is wanted.
 	walked, first := 0, 0
 	for _, p := range t.imageParts() {
-		part := replica.Part{Name: sharedpart.Name(uint32(base), uint32(id), p.content), Shared: p.content}
-		err := replica.WritePart(w, part, func(w io.Writer) error {
+		err := writePart(p, func(w io.Writer) error {
 			if walked > first {
 				return errors.New("a part of a table was asked for twice")
 			}
@@ -117,3 +134,6 @@ func (c *rowEncoder) append(image []byte, r *Rows, e entry) []byte {
 	c.row = r.appendEncoded(c.row[:0], e)
 	return append(binary.AppendUvarint(image, uint64(len(c.row))), c.row...)
 }
+
+// key returns that of the last row. It is valid until the next.
+func (c *rowEncoder) key() string { return row(borrowed(c.row)).key() }

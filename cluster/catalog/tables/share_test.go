@@ -87,6 +87,9 @@ func TestAChangedRowAltersFewParts(t *testing.T) {
 	store := &partStore{parts: map[replica.Part][]byte{}}
 	first := 0
 	for range 1 + changes {
+		if r.IntN(2) == 0 { // the parts are then known before they are written
+			table.ImageBytes()
+		}
 		store.Reset()
 		if err := table.WriteInParts(store, 1, 2); err != nil || !bytes.Equal(store.Bytes(), image(t, table)) || table.ImageBytes() != uint64(store.Len()) {
 			t.Fatalf("the parts are not the image: %v", err)

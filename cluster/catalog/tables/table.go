@@ -36,7 +36,7 @@ type Table struct {
 	summaries      *refusalSummaries
 
 	partsFound sync.Once // see imageParts
-	parts      []imagePart
+	parts      atomic.Pointer[[]imagePart]
 }
 
 // New returns an empty table with columns of some types. Its version is where it was made in the log, as that of

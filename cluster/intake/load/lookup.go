@@ -92,7 +92,11 @@ func (r *repeatedKeys) add(batch *tabular.Batch, mapped *ingest.Result) {
 	for i, row := range mapped.Kept(batch) {
 		var values uint64
 		for c := range rows.Columns {
-			if column := &rows.Columns[c]; column.Op(i).Sets() {
+			switch column := &rows.Columns[c]; {
+			case !column.Op(i).Sets():
+			case column.Type.Kind == schema.KindText:
+				values += xxh3.HashSeed(column.Text(i), uint64(column.ID))
+			default:
 				text = scalar.AppendText(text[:0], column.Value(i))
 				values += xxh3.HashSeed(text, uint64(column.ID))
 			}

@@ -137,7 +137,7 @@ func (l *loader) prepare(ctx context.Context, batch *tabular.Batch) (next block,
 	next.schema = l.mapping.rows.Schema().Version
 	switch {
 	case mapped.Lookup != nil:
-		next.parts = [][]byte{tables.FromFile(mapped.Lookup).Encode()}
+		next.parts = [][]byte{tables.EncodeFile(mapped.Lookup)}
 	case part != nil:
 		next.parts = l.mapping.partition(&change.Change{Parts: []change.Part{part}})
 	}
