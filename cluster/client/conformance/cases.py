@@ -190,6 +190,13 @@ class Query(Case):
         self.assertEqual(result["rows"], [VALUES, VALUES, dict.fromkeys(VALUES) | {"n": "int:-7"}])
         self.assertEqual(result["columns"][1], {"name": "price", "type": "DECIMAL(6)"})
 
+    def test_name_of_a_column_may_have_a_percent_sign(self) -> None:
+        self.ask('CREATE ATTRIBUTE "%s off" INT')
+        self.do("writer", table="contacts", linger=NEVER)
+        self.do("add", rows=[{"id": "a", "%s off": "int:20"}, {"%s off": "int:30", "id": "b"}])
+        self.do("close")
+        self.assertEqual(self.ask('SELECT sum("%s off") FROM contacts'), [[50]])
+
     def test_nan_is_not_sent_as_null(self) -> None:
         self.query_fails("USAGE", "UPSERT CONTACT 'a' SET n = $1", ["float:NaN"])
         self.assertEqual(self.proxy.seen, [])

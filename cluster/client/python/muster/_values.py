@@ -5,6 +5,7 @@ import math
 from collections.abc import Callable, Iterable, Mapping
 from datetime import date, datetime
 from decimal import Decimal
+from functools import lru_cache
 from json.encoder import encode_basestring_ascii as encode_text
 from types import NoneType
 from typing import Any
@@ -19,7 +20,13 @@ def encode(value: object) -> str:
 
 
 def encode_object(value: Mapping[Any, object]) -> str:
-    return "{" + ",".join([f"{encode_text(str(name))}:{ENCODERS[type(member)](member)}" for name, member in value.items()]) + "}"
+    return template_of(*value) % tuple([ENCODERS[type(member)](member) for member in value.values()])
+
+
+@lru_cache(maxsize=256, typed=True)
+def template_of(*names: object) -> str:
+    """Returns an object with a %s for each value. The rows of a program have few sets of columns."""
+    return "{" + ",".join([encode_text(str(name)).replace("%", "%%") + ":%s" for name in names]) + "}"
 
 
 def encode_array(values: Iterable[object]) -> str:

@@ -28,6 +28,7 @@ class Batch:
     key: str = ""  # drawn with the first row, so that no two processes inherit the same
     rows: list[str] = field(default_factory=list)
     size: int = 0  # bytes
+    is_full: bool = False
     due: float = 0  # when it leaves even if it is not full, on the monotonic clock
 
 
@@ -61,7 +62,8 @@ class Writer:
 
     def _start_empty(self) -> None:
         self._noted: set[Note] = set()  # of the thread that sends
-        self._changed = threading.Condition()  # guards all below
+        self._lock = threading.RLock()  # guards all below
+        self._changed = threading.Condition(self._lock)
         self._totals = Totals()
         self._filling = Batch()
         self._under_way: Batch | None = None
@@ -80,25 +82,21 @@ class Writer:
         line = encode_object(row)
         if len(line) >= MAX_ROW_BYTES:
             raise ValueError(f"the row has {len(line)} bytes, and the server takes 16 MiB")
-        with self._changed:
-            while True:
-                if self._closed:
-                    raise ValueError("the writer is closed")
-                if self._failure or len(self._rejected) >= MAX_HELD_REJECTIONS:
-                    raise self._take_error()
-                if not self._is_full():
-                    break
-                self._start_sending()
-                self._changed.wait()
-            if not self._filling.rows:
-                self._filling.key = secrets.token_hex(16)
-                self._filling.due = time.monotonic() + self._linger
-            self._filling.rows.append(line)
-            self._filling.size += len(line) + 1
+        with self._lock:  # much faster than entering the condition
+            if self._closed or self._failure or self._rejected or self._filling.is_full:
+                self._await_room()
+            batch = self._filling
+            if not batch.rows:
+                batch.key = secrets.token_hex(16)
+                batch.due = time.monotonic() + self._linger
+            batch.rows.append(line)
+            batch.size += len(line) + 1
             self._added += 1
-            self._start_sending()
-            if self._is_full():
+            if len(batch.rows) >= self._batch_rows or batch.size >= BATCH_BYTES:
+                batch.is_full = True
                 self._changed.notify_all()
+            if not self._sending:
+                self._start_sending()
 
     @property
     def totals(self) -> Totals:
@@ -130,8 +128,16 @@ class Writer:
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def _is_full(self) -> bool:
-        return len(self._filling.rows) >= self._batch_rows or self._filling.size >= BATCH_BYTES
+    def _await_room(self) -> None:
+        while True:
+            if self._closed:
+                raise ValueError("the writer is closed")
+            if self._failure or len(self._rejected) >= MAX_HELD_REJECTIONS:
+                raise self._take_error()
+            if not self._filling.is_full:
+                return
+            self._start_sending()
+            self._changed.wait()
 
     def _take_error(self) -> WriteError:
         failure, rejected = self._failure, self._rejected
@@ -178,7 +184,7 @@ class Writer:
     def _next_batch(self) -> Batch | None:
         with self._changed:
             if not self._under_way and self._filling.rows:
-                while not self._is_full() and (left := self._filling.due - time.monotonic()) > 0:
+                while not self._filling.is_full and (left := self._filling.due - time.monotonic()) > 0:
                     self._changed.wait(min(left, threading.TIMEOUT_MAX))
                 self._under_way, self._filling = self._filling, Batch()
                 self._changed.notify_all()
