@@ -11,7 +11,8 @@ import (
 	"github.com/musterdb/muster/engine/internal/recycle"
 )
 
-// Column holds the values of one sort term for some rows, as either Words or Texts. Nulls sort last.
+// Column holds the values of one sort term for some rows, as either Words or Texts. Nulls sort last. With neither, all rows
+// are tied.
 type Column struct {
 	Words []int64  // ascending
 	nulls []uint64 // a bit for each word; it may end before the words do
@@ -123,6 +124,9 @@ func ByColumns(ctx context.Context, rows []int32, limit, columns int, load func(
 		column, err := load(k, tied)
 		if err != nil {
 			return nil, err
+		}
+		if column.Words == nil && column.Texts == nil {
+			continue
 		}
 		ties, err = s.sortBy(&column, ties)
 		if err != nil {

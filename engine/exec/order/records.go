@@ -29,19 +29,28 @@ func (r *recordRows) sort(ctx context.Context, rows []int32, limit int) ([]int32
 	defer recycle.Free(&words)
 	arrays := make([]*gather.Array, len(r.records))
 	steps := r.steps()
+	var text textProgress
 	return ByColumns(ctx, rows, limit, len(steps), func(k int, tied []int32) (Column, error) {
 		for i, rec := range r.records {
 			arrays[i] = &rec[steps[k].Column]
 		}
 		cells := termCells{arrays: arrays, rows: tied, places: r.places, desc: steps[k].Desc}
-		if steps[k].isWholeText {
-			return Column{Texts: cells.texts, Desc: cells.desc}, nil
-		}
 		if words == nil { // no later step has more rows
 			words = recycle.Dirty[int64](len(tied))
 		}
 		c := Column{Words: words[:len(tied)]}
-		if !cells.readWords(c.Words) {
+		switch part := steps[k].part; {
+		case part == firstWord:
+			text = cells.readTextWords(c.Words)
+		case part == secondWord && text.isRead():
+			return Column{}, nil
+		case part == secondWord:
+			text = cells.readNextTextWords(c.Words, text.read)
+		case part == restOfText && text.isRead():
+			cells.readLengths(c.Words)
+		case part == restOfText:
+			return Column{Texts: cells.texts, Desc: cells.desc}, nil
+		case !cells.readWords(c.Words):
 			return cells.packed(), nil
 		}
 		cells.markNulls(&c)
@@ -49,18 +58,34 @@ func (r *recordRows) sort(ctx context.Context, rows []int32, limit int) ([]int32
 	})
 }
 
-// step is a column of ByColumns. A text has two: eight of its bytes as a word, which tell most rows apart, and then all of them.
+// step is a column of ByColumns. A text has three: two words of eight of its bytes, which tell most rows apart, and then the rest.
 type step struct {
 	Term
-	isWholeText bool
+	part cellPart
 }
+
+type cellPart uint8
+
+const (
+	wholeCell cellPart = iota // of any type but text
+	firstWord
+	secondWord
+	restOfText
+)
+
+// textProgress says how many leading bytes of some texts were sorted by, and how many the longest has.
+type textProgress struct{ read, longest int }
+
+// isRead reports whether texts that are still tied differ at most in the number of zero bytes at their ends.
+func (p textProgress) isRead() bool { return p.longest <= p.read }
 
 func (r *recordRows) steps() []step {
 	var steps []step
 	for _, t := range r.terms {
-		steps = append(steps, step{Term: t})
 		if typ := r.records[0][t.Column].Type; typ == arrow.STRING || typ == arrow.BINARY {
-			steps = append(steps, step{Term: t, isWholeText: true})
+			steps = append(steps, step{t, firstWord}, step{t, secondWord}, step{t, restOfText})
+		} else {
+			steps = append(steps, step{t, wholeCell})
 		}
 	}
 	return steps
@@ -91,15 +116,14 @@ func (t *termCells) flip() int64 {
 	return 0
 }
 
-// readWords encodes each cell as an order-preserving word. It returns false for sets, and for decimals that exceed 64 bits.
+// readWords encodes each cell, which is no text, as an order-preserving word.
+// It returns false for sets, and for decimals that exceed 64 bits.
 func (t *termCells) readWords(words []int64) bool {
 	flip := t.flip()
 	switch t.arrays[0].Type {
 	case arrow.NULL:
 	case arrow.LIST:
 		return false
-	case arrow.STRING, arrow.BINARY:
-		t.readTextWords(words)
 	case arrow.DECIMAL128:
 		beyond := int64(0)
 		for i, row := range t.rows {
@@ -137,37 +161,53 @@ func (t *termCells) readWords(words []int64) bool {
 }
 
 // readTextWords sets words to eight bytes of each text, after a common prefix of up to eight bytes. Ids often have one.
-func (t *termCells) readTextWords(words []int64) {
+func (t *termCells) readTextWords(words []int64) textProgress {
 	first := t.text(0).word(0)
 	differ := uint64(0)
 	for i := 0; i < len(t.rows); i += 1 + len(t.rows)/8 {
 		differ |= first ^ t.text(len(t.rows)-1-i).word(0)
 	}
 	// The sample may overestimate the prefix. The full pass detects that, and is then repeated.
-	guess := bits.LeadingZeros64(differ) / 8
-	commonPrefix := t.readTextWordsAt(words, guess, first)
-	if commonPrefix < guess {
-		t.readTextWordsAt(words, commonPrefix, first)
+	skip := bits.LeadingZeros64(differ) / 8
+	commonPrefix, longest := t.readTextWordsAt(words, skip, first)
+	if commonPrefix < skip {
+		skip = commonPrefix
+		t.readTextWordsAt(words, skip, first)
 	}
+	return textProgress{skip + 8, longest}
 }
 
-// readTextWordsAt sets words to the eight bytes at offset skip (at most 8) of each text, padded with zeros. It returns the
-// length of the prefix that all texts share with first, which is exact if it is less than skip.
-func (t *termCells) readTextWordsAt(words []int64, skip int, first uint64) (commonPrefix int) {
+// readNextTextWords sets words to the eight bytes of each text after those that were read.
+func (t *termCells) readNextTextWords(words []int64, read int) textProgress {
+	_, longest := t.readTextWordsAt(words, read, 0)
+	return textProgress{read + 8, longest}
+}
+
+// readTextWordsAt sets words to the eight bytes at offset skip of each text, padded with zeros. It returns the length of the prefix
+// that all texts share with first, which is exact if it is less than skip, and that of the longest text.
+func (t *termCells) readTextWordsAt(words []int64, skip int, first uint64) (commonPrefix, longest int) {
 	flip, differ := t.flip()^math.MinInt64, uint64(0)
 	for i, row := range t.rows {
 		a, at := t.at(row)
 		from, to := int(a.Offsets[at]), int(a.Offsets[at+1])
-		if left := to - from - skip; left > 0 && from+16 <= len(a.Text) {
-			text := (*[16]byte)(a.Text[from:])
-			differ |= first ^ binary.BigEndian.Uint64(text[:])
-			words[i] = int64(binary.BigEndian.Uint64(text[min(uint(skip), 8):])&firstBytes[min(left, 8)]) ^ flip
+		longest = max(longest, to-from)
+		if left := to - from - skip; left > 0 && from+skip+8 <= len(a.Text) {
+			differ |= first ^ binary.BigEndian.Uint64(a.Text[from:])
+			words[i] = int64(binary.BigEndian.Uint64(a.Text[from+skip:])&firstBytes[min(left, 8)]) ^ flip
 		} else {
 			differ |= first ^ Key(a.Text[from:to]).word(0)
 			words[i] = int64(Key(a.Text[from:to]).word(skip)) ^ flip
 		}
 	}
-	return bits.LeadingZeros64(differ) / 8
+	return bits.LeadingZeros64(differ) / 8, longest
+}
+
+func (t *termCells) readLengths(words []int64) {
+	flip := t.flip()
+	for i, row := range t.rows {
+		a, at := t.at(row)
+		words[i] = int64(a.Offsets[at+1]-a.Offsets[at]) ^ flip
+	}
 }
 
 // firstBytes has masks for so many bytes of a word.
