@@ -2,11 +2,14 @@ package parquetout
 
 import (
 	"bytes"
+	"math"
 	"math/bits"
 	"sync"
 	"unsafe"
 
 	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/storage/kernel"
 )
 
 const (
@@ -15,8 +18,9 @@ const (
 	// sampleValues is how many values a dictionary sees before it is judged.
 	sampleValues = 4096
 
-	keyBytes   = 16
-	firstSlots = 256
+	keyBytes      = 16
+	firstSlots    = 256
+	guessedValues = 64 // the bits of a word
 )
 
 // dictionary numbers the distinct values of a column chunk.
@@ -27,10 +31,13 @@ type dictionary struct {
 	seen    int      // values
 }
 
+// key is a value padded with zeros, or its hash if it is longer than keyBytes.
+type key struct{ low, high uint64 }
+
 // entry is a value of a dictionary.
 type entry struct {
-	low, high uint64 // the value padded with zeros, or its hash if it is longer than keyBytes
-	span             // in plain
+	key
+	span // in plain
 }
 
 var dictionaries = sync.Pool{New: func() any { return new(dictionary) }}
@@ -55,8 +62,8 @@ var keyMasks = func() (masks [keyBytes + 1][2]uint64) {
 	return masks
 }()
 
-func hashOf(low, high uint64) int {
-	upper, lower := bits.Mul64(low^0x9e3779b97f4a7c15, high^0xc2b2ae3d27d4eb4f)
+func (k key) hash() int {
+	upper, lower := bits.Mul64(k.low^0x9e3779b97f4a7c15, k.high^0xc2b2ae3d27d4eb4f)
 	return int((upper ^ lower) * 0x9e3779b97f4a7c15 >> 33)
 }
 
@@ -65,39 +72,64 @@ func (d *dictionary) appendCodes(dst []uint32, v values, l *layout) []uint32 {
 	d.seen += len(v.spans)
 	dst = extend(dst, len(v.spans))
 	codes := dst[len(dst)-len(v.spans):]
-	for i, s := range v.spans {
-		var low, high uint64
-		size := s.to - s.from
-		if from := int(s.from); size <= keyBytes && from+keyBytes <= len(v.data) {
-			key := v.data[from : from+keyBytes]
-			low, high = le.Uint64(key)&keyMasks[size][0], le.Uint64(key[8:])&keyMasks[size][1]
-		} else {
-			low, high = keyOf(v.data[s.from:s.to])
-		}
-		for at := hashOf(low, high); ; at++ {
-			slot := &d.slots[at&(len(d.slots)-1)]
-			if *slot == 0 {
-				codes[i] = uint32(len(d.entries))
-				d.insert(slot, entry{low: low, high: high}, v.data[s.from:s.to], l)
-				break
-			}
-			e := &d.entries[*slot-1]
-			if e.low == low && e.high == high && e.to-e.from == size && (size <= keyBytes || bytes.Equal(d.plain[e.from:e.to], v.data[s.from:s.to])) {
-				codes[i] = *slot - 1
-				break
-			}
+	var keys [guessedValues]key
+	for from := 0; from < len(codes); from += guessedValues {
+		to := min(from+guessedValues, len(codes))
+		some := values{v.data, v.spans[from:to]}
+		for missed := d.guessCodes(codes[from:to], &keys, some); missed != 0; missed &= missed - 1 {
+			i := bits.TrailingZeros64(missed)
+			codes[from+i] = d.codeOf(keys[i], v.data[some.spans[i].from:some.spans[i].to], l)
 		}
 	}
 	return dst
 }
 
-func keyOf(value []byte) (low, high uint64) {
-	if len(value) > keyBytes {
-		return xxh3.Hash(value), 0
+// guessCodes sets the keys of up to guessedValues values, and the codes that their first slots have. It returns a bit for each code
+// that may be wrong. No branch depends on the table, so the processor waits for many of its entries at once.
+func (d *dictionary) guessCodes(codes []uint32, keys *[guessedValues]key, v values) (missed uint64) {
+	for i, s := range v.spans {
+		k, size := &keys[i], s.to-s.from
+		if from := int(s.from); size <= keyBytes && from+keyBytes <= len(v.data) {
+			padded := v.data[from : from+keyBytes]
+			*k = key{le.Uint64(padded) & keyMasks[size][0], le.Uint64(padded[8:]) & keyMasks[size][1]}
+		} else {
+			*k = keyOf(v.data[s.from:s.to])
+		}
+		codes[i] = max(d.slots[k.hash()&(len(d.slots)-1)], 1) - 1
 	}
-	var key [keyBytes]byte
-	copy(key[:], value)
-	return le.Uint64(key[:]), le.Uint64(key[8:])
+	if len(d.entries) == 0 {
+		return math.MaxUint64 >> (64 - len(codes))
+	}
+	for i, s := range v.spans {
+		e, k, size := &d.entries[codes[i]], &keys[i], s.to-s.from
+		differs := e.low ^ k.low | (e.high ^ k.high) | uint64((e.to-e.from)^size)
+		missed |= (kernel.Bit(differs != 0) | kernel.Bit(size > keyBytes)) << (i & 63)
+	}
+	return missed
+}
+
+// codeOf returns the code of a value, and adds it if it is new.
+func (d *dictionary) codeOf(k key, value []byte, l *layout) uint32 {
+	for at := k.hash(); ; at++ {
+		slot := &d.slots[at&(len(d.slots)-1)]
+		if *slot == 0 {
+			d.insert(slot, entry{key: k}, value, l)
+			return uint32(len(d.entries) - 1)
+		}
+		e := &d.entries[*slot-1]
+		if e.key == k && int(e.to-e.from) == len(value) && (len(value) <= keyBytes || bytes.Equal(d.plain[e.from:e.to], value)) {
+			return *slot - 1
+		}
+	}
+}
+
+func keyOf(value []byte) key {
+	if len(value) > keyBytes {
+		return key{low: xxh3.Hash(value)}
+	}
+	var padded [keyBytes]byte
+	copy(padded[:], value)
+	return key{le.Uint64(padded[:]), le.Uint64(padded[8:])}
 }
 
 func (d *dictionary) insert(slot *uint32, e entry, value []byte, l *layout) {
@@ -119,7 +151,7 @@ func (d *dictionary) rehash(slots int) {
 	d.slots = extend(d.slots[:0], slots)
 	clear(d.slots)
 	for code, e := range d.entries {
-		at := hashOf(e.low, e.high)
+		at := e.hash()
 		for d.slots[at&(slots-1)] != 0 {
 			at++
 		}

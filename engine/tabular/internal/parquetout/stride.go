@@ -68,6 +68,12 @@ func (v values) plainBytes(l *layout) int {
 func (v values) appendPlain(dst []byte, l *layout) []byte {
 	at, isText := len(dst), l.width == 0
 	dst = extend(dst, v.plainBytes(l)+short)
+	if l.width == 8 {
+		for i, s := range v.spans {
+			le.PutUint64(dst[at+8*i:], le.Uint64(v.data[s.from:]))
+		}
+		return dst[:len(dst)-short]
+	}
 	for _, s := range v.spans {
 		from, size := int(s.from), int(s.to-s.from)
 		if isText {
