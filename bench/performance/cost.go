@@ -27,6 +27,21 @@ func (m *muster) costOf(work func() error) (cost, error) {
 	return cost{elapsed, after - before}, err
 }
 
+// costUntilQuiet is costOf with the background work that follows.
+func (m *muster) costUntilQuiet(ctx context.Context, work func() error) (cost, error) {
+	const samples, sample = 5, 200 * time.Millisecond
+	return m.costOf(func() error {
+		if err := work(); err != nil {
+			return err
+		}
+		quiet, err := awaitQuiet(ctx, samples, func() (float64, error) { return m.idleShare(sample) })
+		if err == nil && !quiet {
+			return m.settle(ctx)
+		}
+		return err
+	})
+}
+
 func (m *muster) processorTime() (time.Duration, error) {
 	total := m.commandTime
 	for _, n := range m.nodes {

@@ -17,10 +17,13 @@ var (
 	dialectHole = regexp.MustCompile(`\{([^{}~]*) ~ ([^{}~]*)\}`)
 )
 
+// choose fills the holes of a text that differ between the databases.
+func (s *dialect) choose(text string) string { return dialectHole.ReplaceAllString(text, s.choice) }
+
 // sqlOf returns a question whose SQL has such holes.
 func sqlOf(name, text string) question {
 	return question{Question: bench.Question{Name: name}, raw: func(s *dialect, c *bench.Constants) string {
-		return windowHole.ReplaceAllStringFunc(dialectHole.ReplaceAllString(text, s.choice), func(hole string) string {
+		return windowHole.ReplaceAllStringFunc(s.choose(text), func(hole string) string {
 			parts := windowHole.FindStringSubmatch(hole)
 			days, _ := strconv.Atoi(parts[2]) // they are digits
 			return s.rolls(parts[1]+"time", time.Duration(days)*day, c)

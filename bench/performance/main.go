@@ -37,6 +37,7 @@ var parts = map[string]part{
 	"billion":  {measure: func(s *session, ctx context.Context) error { return s.measureLarge(ctx, "billion", 100) }, once: true},
 	"queries":  {measure: (*session).measureQueries},
 	"sql":      {measure: (*session).measurePlainSQL},
+	"writes":   {measure: (*session).measureWrites},
 	"overload": {measure: (*session).measureOverload},
 	"live":     {measure: (*session).measureLive},
 	"tenants":  {measure: (*session).measureTenants},
@@ -71,10 +72,10 @@ func main() {
 	var s session
 	flag.StringVar(&s.program, "muster", "./muster", "the program to measure")
 	flag.StringVar(&s.python, "python", "python3", "a Python with the packages of requirements.txt")
-	flag.StringVar(&s.parts, "parts", "serving,large,queries,sql,overload,live,tenants",
+	flag.StringVar(&s.parts, "parts", "serving,large,queries,sql,writes,overload,live,tenants",
 		"what to measure, of "+strings.Join(slices.Sorted(maps.Keys(parts)), ", ")+"; docs/contributing/benchmarks.md explains them")
 	flag.IntVar(&s.passes, "passes", 3, "passes of each part but billion, of which the median counts")
-	flag.IntVar(&s.contacts, "contacts", 1_000_000, "contacts of the base; large and sends take ten times as many, the wide base half, and frontends a quarter")
+	flag.IntVar(&s.contacts, "contacts", 1_000_000, "contacts of the base; large and sends take ten times as many, the wide base half, frontends a quarter, and writes a fifth")
 	flag.StringVar(&s.dir, "dir", "/tmp/muster-bench", "folder for the servers' data, and for generated files, which are kept")
 	flag.IntVar(&s.runs, "runs", 3, "runs of each query and export in a pass, of which the quickest counts")
 	flag.IntVar(&s.threads, "threads", 1, "threads of each peer; with one they need the least processor time")

@@ -64,6 +64,14 @@ func TestDifferentCountStopsTheRun(t *testing.T) {
 	}
 }
 
+func TestDifferentTableStopsTheRun(t *testing.T) {
+	for stored, agrees := range map[string]bool{"10 | 2.50": true, "10 | 2.51": false, "9 | 2.5": false} {
+		if err := checkTable(t.Context(), canned{stored}, &writtenOrders, answer{"10 | 2.5"}); (err == nil) != agrees {
+			t.Errorf("a peer has stored %s, and the run says: %v", stored, err)
+		}
+	}
+}
+
 func TestDifferentExportStopsTheRun(t *testing.T) {
 	s := session{python: os.Getenv("MUSTER_PYARROW"), threads: 1}
 	if s.python == "" {

@@ -105,13 +105,31 @@ func (p *python) tell(line asked) (t told, err error) {
 	return t, nil
 }
 
+func (t told) took() time.Duration { return time.Duration(t.Seconds * float64(time.Second)) }
+
+// run runs statements with the holes of dialect.choose, except those that are empty then, and returns their processor time.
+func (p *python) run(statements ...string) (all time.Duration, _ error) {
+	for _, statement := range statements {
+		sql := p.says.choose(statement)
+		if sql == "" {
+			continue
+		}
+		t, err := p.tell(asked{SQL: sql})
+		if err != nil {
+			return 0, fmt.Errorf("%.200s: %w", sql, err)
+		}
+		all += t.took()
+	}
+	return all, nil
+}
+
 func (p *python) ask(_ context.Context, q *question, c *bench.Constants) (answer, time.Duration, bool, error) {
 	sql := q.in(p.says, c)
 	if sql == "" {
 		return nil, 0, false, nil
 	}
 	t, err := p.tell(asked{SQL: sql, Export: q.Format})
-	return textRows(t.Rows), time.Duration(t.Seconds * float64(time.Second)), true, err
+	return textRows(t.Rows), t.took(), true, err
 }
 
 func (p *python) export(_ context.Context, q *question, c *bench.Constants, file string) error {
