@@ -23,14 +23,12 @@ func has(x uint64, c byte) uint64 { return below(x^ones*uint64(c), 1) }
 // apostrophe, which spreadsheets use to mark texts.
 func plainCSV(s []byte) bool { return len(s) > 0 && !beginsWithApostrophe(s) && !hasCSV(s) }
 
-// beginsWithApostrophe skips spaces, as a reader does that takes apostrophes for the quotes of a file.
+// beginsWithApostrophe skips white space, as a reader does that takes apostrophes for the quotes of a file.
 func beginsWithApostrophe(s []byte) bool {
-	for _, c := range s {
-		if c != ' ' {
-			return c == '\''
-		}
+	if len(s) > 0 && s[0] > '\'' && s[0] < utf8.RuneSelf {
+		return false
 	}
-	return false
+	return bytes.HasPrefix(bytes.TrimSpace(s), []byte{'\''})
 }
 
 // hasCSV says whether a text holds what must stand in quotes.

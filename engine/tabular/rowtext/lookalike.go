@@ -138,7 +138,7 @@ func (n *Names) Has(cell []byte) bool {
 
 // MayQuote says whether a writer of this package may put a text in quotes wherever it stands.
 func MayQuote(text []byte) bool {
-	return len(text) == 0 || text[0] == '\'' || text[0] == ' ' || text[len(text)-1] == ' ' || bytes.ContainsAny(text, ",;\t|\"\r\n") || beginsFile(text)
+	return len(text) == 0 || beginsWithApostrophe(text) || text[0] == ' ' || text[len(text)-1] == ' ' || bytes.ContainsAny(text, ",;\t|\"\r\n") || beginsFile(text)
 }
 
 func beginsFile(text []byte) bool { return bytes.HasPrefix(text, []byte(ByteOrderMark)) }

@@ -111,3 +111,11 @@ func TestCleanTexts(t *testing.T) {
 	}
 	checkCSV(t, []byte(encoded(t, CSV, rec)), rec)
 }
+
+func TestApostropheAfterWhiteSpaceIsQuoted(t *testing.T) {
+	for _, text := range []string{"'7'", " '7'", "\t '7'", "\u00a0'7'"} {
+		if got := string(appendCSVText(nil, []byte(text))); got != `"`+text+`"` || !MayQuote([]byte(text)) {
+			t.Errorf("%q is written as %q", text, got)
+		}
+	}
+}

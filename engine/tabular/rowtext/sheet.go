@@ -182,7 +182,7 @@ func (s *Sheet) appendText(dst, text []byte) []byte {
 	case s.Excel && needsLongMark(text):
 		return quoted(dst, append([]byte{'\''}, text...)) // bare, a text that also ends with one would seem to be in single quotes
 	case !s.Excel || !mistaken(text):
-		if len(text) > 0 && text[0] == '\'' { // without quotes it would be the mark of a text, and not a part of this one
+		if beginsWithApostrophe(text) { // without quotes it would be the mark of a text, and not a part of this one
 			return quoted(dst, text)
 		}
 	default:
