@@ -113,6 +113,7 @@ func (tx *Tx) Append(list ...*Batch) (duplicates int, err error) {
 	if slices.ContainsFunc(list, (*Batch).hasSerials) {
 		t = tx.withSerials(t)
 	}
+	t = tx.shareAhead(t, list)
 	var mem *valueMemory
 	if !tx.records { // else the values outlive the call
 		mem = &tx.s.scr.values

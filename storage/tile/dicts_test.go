@@ -220,10 +220,27 @@ func TestPropertiesOfOneNameShare(t *testing.T) {
 	w.free()
 }
 
+func TestEmptyTypeSharesBeforeItsFirstEvents(t *testing.T) {
+	w := newTextWorld(t, 1)
+	w.appendKeyed(&w.sc.Events[0], 400, firstDay, from(0, "uuid"))
+	for different, typ := range map[int]int{maxOwnTexts + 1: 1, maxOwnTexts: 2} {
+		e := &w.sc.Events[typ]
+		w.do(func(tx *Tx) {
+			w.append(tx, e, w.keyed(e, 1000, firstDay, func(i int) string { return fmt.Sprint(i % different) }))
+		})
+		if shares := w.keys(typ) == w.keys(0); shares != (different > maxOwnTexts) || w.s.NeedsSharing() {
+			t.Errorf("with %d texts, the type shares: %t, or is yet to: %t", different, shares, w.s.NeedsSharing())
+		}
+	}
+	check(t, &w.s.View, w.sc, w.freeze())
+	w.free()
+}
+
 func TestLargeTypeKeepsItsDictionary(t *testing.T) {
 	w := newTextWorld(t, 1)
 	w.appendKeyed(&w.sc.Events[0], 400, firstDay, from(0, "uuid"))
 	e := &w.sc.Events[1]
+	w.appendKeyed(e, 1, firstDay, func(int) string { return "0" })
 	w.do(func(tx *Tx) {
 		w.append(tx, e, w.keyed(e, 1000, firstDay, func(i int) string { return fmt.Sprint(i % 400) }))
 	})

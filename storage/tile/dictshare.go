@@ -4,6 +4,9 @@ import (
 	"math"
 	"slices"
 
+	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -89,6 +92,46 @@ func (tx *Tx) shareType(event schema.EventID, maxSize int) {
 	if len(moves) > 0 {
 		tx.recodeType(&tx.types[typ], moves)
 	}
+}
+
+// shareAhead gives an empty type the shared dictionaries that its first events would outgrow their own for. A load's first commit has
+// thousands of texts, which would otherwise all be added, packed and moved at once. It returns the type as the Tx has it then.
+func (tx *Tx) shareAhead(t *eventType, list []*Batch) *eventType {
+	event := t.info.id
+	isDrafted := func(d *draft) bool { return d.key.event == event }
+	// Who follows the effects of changes keeps programs with the dictionaries in them.
+	if tx.records || t.events() > 0 || slices.ContainsFunc(tx.order, isDrafted) {
+		return t
+	}
+	typ := slices.IndexFunc(tx.types, func(t eventType) bool { return t.info.id == event })
+	for slot, own := range t.info.props {
+		if own.shared || own.dropped || own.typ.Kind != schema.KindText {
+			continue
+		}
+		if target := tx.sharedDict(own.name); target != nil && haveManyTexts(list, &own) {
+			p := tx.editProp(propPlace{typ, slot})
+			tx.discardDict(p.texts)
+			p.texts, p.shared = target, true
+		}
+	}
+	return &tx.types[typ]
+}
+
+// haveManyTexts says whether some batches have more different texts of a property than maxOwnTexts.
+func haveManyTexts(list []*Batch, p *propInfo) bool {
+	seen := map[uint64]struct{}{}
+	for _, b := range list {
+		at := slices.IndexFunc(b.Props, func(col change.Column) bool { return col.ID == uint32(p.id) && col.Type == p.typ })
+		if at < 0 || b.Props[at].Check(len(b.Rows)) != nil {
+			continue
+		}
+		for i := 0; i < len(b.Rows) && len(seen) <= maxOwnTexts; i++ {
+			if b.Props[at].Op(i) == change.OpSet {
+				seen[xxh3.Hash(b.Props[at].Text(i))] = struct{}{}
+			}
+		}
+	}
+	return len(seen) > maxOwnTexts
 }
 
 // sharedDict returns the largest dictionary that is open to properties of a name, or nil.

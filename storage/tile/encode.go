@@ -145,12 +145,26 @@ func (v *values) readTexts(d *column.Dict, col *change.Column, n int, mem *value
 	v.v = mem.zeros(n)
 	adder := textAdder{dict: d, texts: &col.Texts, codes: v.v}
 	if col.Codes == nil {
+		const asBefore = -1 // the lines of an order and the events of a session often follow each other
+		var last []byte
 		for i := range n {
-			if v.set(i) {
+			text := col.Texts.At(i)
+			switch {
+			case !v.set(i):
+				text = nil
+			case last != nil && string(text) == string(last):
+				v.v[i] = asBefore
+			default:
 				adder.add(i)
 			}
+			last = text
 		}
 		adder.flush()
+		for i, code := range v.v {
+			if code == asBefore {
+				v.v[i] = v.v[i-1]
+			}
+		}
 		return
 	}
 
