@@ -161,7 +161,7 @@ func textCodes(c *change.Column, d *column.Dict, rows int, plain func(i int) boo
 			case plain(i):
 				codes[i] = noCode
 			default:
-				codes[i] = codeFor(d, c.Texts.At(i))
+				codes[i] = d.AddUnlessFull(c.Texts.At(i))
 			}
 		}
 		return codes
@@ -198,7 +198,7 @@ func newMemo(texts *change.Strings, d *column.Dict) memo {
 
 // make returns the code of text `at`, of which the memo has none: a new one, or noCode if the dictionary is full.
 func (m *memo) make(at uint32) uint32 {
-	m.code[at] = codeFor(m.dict, m.texts.At(int(at)))
+	m.code[at] = m.dict.AddUnlessFull(m.texts.At(int(at)))
 	return m.code[at]
 }
 
@@ -215,17 +215,6 @@ func (m *memo) element(at uint32, op change.Op) bool {
 	}
 	m.code[at] = code
 	return true
-}
-
-// codeFor returns the code of a text, making one unless the dictionary is full.
-func codeFor(d *column.Dict, text []byte) uint32 {
-	if code, ok := d.Code(text); ok {
-		return code
-	}
-	if d.Full() {
-		return noCode
-	}
-	return d.Add(text)
 }
 
 // setCodes resolves a SET column. Elements to be removed that no set ever held have no code and are left

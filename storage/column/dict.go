@@ -125,6 +125,22 @@ func (d *Dict) add(text []byte, hash uint64) uint32 {
 	if code, ok := d.find(&d.reader, text, hash); ok {
 		return code
 	}
+	return d.addNew(text, hash)
+}
+
+// AddUnlessFull is Add, but returns NoCode for a new text if the dictionary is Full.
+func (d *Dict) AddUnlessFull(text []byte) uint32 {
+	hash := xxh3.Hash(text)
+	if code, ok := d.find(&d.reader, text, hash); ok {
+		return code
+	}
+	if d.Full() {
+		return NoCode
+	}
+	return d.addNew(text, hash)
+}
+
+func (d *Dict) addNew(text []byte, hash uint64) uint32 {
 	code := d.n.Load()
 	d.place(code, text)
 	d.insert(code, hash)
