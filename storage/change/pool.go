@@ -78,3 +78,27 @@ func (p *ColumnPooler) number(texts *Strings) bool {
 	}
 	return 2*len(p.firsts) <= n
 }
+
+// WithRunsOfContacts returns the events with one id for each run of rows of one contact, if that saves a quarter of the ids. Each is then
+// hashed, sent and looked up once. The new arrays are in m.
+func (t *Track) WithRunsOfContacts(m *Memory) *Track {
+	const sample = 256 // rows that tell whether there are runs
+	n := t.Rows()
+	if t.Codes != nil || n < poolLeast {
+		return t
+	}
+	codes, firsts := room[uint32](m, n), room[uint32](m, n)[:0]
+	var last []byte
+	for row := range codes {
+		if id := t.IDs.At(row); string(id) != string(last) || row == 0 {
+			firsts, last = append(firsts, uint32(row)), id
+		}
+		codes[row] = uint32(len(firsts) - 1)
+		if row%sample == sample-1 && 4*len(firsts) > 3*row {
+			return t
+		}
+	}
+	coded := *t
+	coded.IDs, coded.Codes = pickStrings(m, &t.IDs, firsts), codes
+	return &coded
+}

@@ -73,3 +73,21 @@ func cell(c *Column, i int) string {
 	}
 	return fmt.Sprintf("%q", all)
 }
+
+func TestRunsOfContacts(t *testing.T) {
+	for length, wantIDs := range map[int]int{1: 1000, 2: 500, 300: 4} {
+		plain := &Track{Times: make([]int64, 1000)}
+		for row := range plain.Times {
+			plain.IDs.AppendString(fmt.Sprint("c", row/length%3))
+		}
+		coded := plain.WithRunsOfContacts(nil)
+		if err := Validate(&Change{Parts: []Part{coded}}); err != nil || coded.IDs.Len() != wantIDs {
+			t.Errorf("runs of %d have %d ids: %v", length, coded.IDs.Len(), err)
+		}
+		for row := range plain.Times {
+			if string(coded.Contact(row)) != string(plain.Contact(row)) {
+				t.Fatalf("runs of %d: row %d has the contact %s", length, row, coded.Contact(row))
+			}
+		}
+	}
+}

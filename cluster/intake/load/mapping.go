@@ -27,6 +27,7 @@ type mapping struct {
 	rows    *ingest.Import
 	sizes   [maxSenders]int // the previous block's part sizes, as allocation hints
 	memory  change.Memory   // of a group's rows, until they are encoded
+	runs    change.Memory   // of a block's contacts, likewise
 
 	unplaced       []string                    // partition columns that * omits
 	repeats        *repeatFinder               // nil unless the survey is to look for repeated rows
@@ -184,6 +185,10 @@ func (m *mapping) partition(ch *change.Change) [][]byte {
 	groupOf := func(id []byte) int { return change.GroupOf(id, spread) }
 	out := make([][]byte, min(maxSenders, spread))
 	for _, part := range ch.Parts {
+		if events, isEvents := part.(*change.Track); isEvents {
+			m.runs.Reset()
+			part = events.WithRunsOfContacts(&m.runs)
+		}
 		change.EachShard(&m.memory, part, spread, groupOf, func(group int, rows change.Part) {
 			sender := group % len(out)
 			if out[sender] == nil {
