@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unsafe"
 
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
@@ -465,19 +466,8 @@ func (c *Column) hash(h *xxh3.Hasher, num func(int), buf []byte) []byte {
 	num(len(c.Name))
 	_, _ = h.WriteString(c.Name)
 	num(int(c.Type.Kind)<<8 | int(c.Type.Scale))
-	for _, w := range c.Valid {
-		buf = binary.LittleEndian.AppendUint64(buf, w)
-	}
-	for _, v := range c.Ints {
-		buf = binary.LittleEndian.AppendUint64(buf, uint64(v))
-	}
-	for _, off := range [][]uint32{c.Texts.Off, c.SetOff} {
-		for _, v := range off {
-			buf = binary.LittleEndian.AppendUint32(buf, v)
-		}
-	}
-	for _, k := range c.Kinds {
-		buf = append(buf, byte(k))
+	for _, array := range [][]byte{memoryOf(c.Valid), memoryOf(c.Ints), memoryOf(c.Texts.Off), memoryOf(c.SetOff), memoryOf(c.Kinds)} {
+		_, _ = h.Write(array)
 	}
 	if c.Kinds != nil {
 		for w := range c.Valid {
@@ -486,10 +476,16 @@ func (c *Column) hash(h *xxh3.Hasher, num func(int), buf []byte) []byte {
 			}
 		}
 	}
-	buf = appendFloats(buf, c.Floats)
 	_, _ = h.Write(buf)
+	_, _ = h.Write(memoryOf(c.Floats))
 	_, _ = h.Write(c.Texts.Bytes)
 	return buf
+}
+
+// memoryOf returns the bytes of an array. All processors that Muster runs on are little-endian.
+func memoryOf[T CellKind | uint32 | uint64 | int64 | float64](array []T) []byte {
+	var one T
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(array))), len(array)*int(unsafe.Sizeof(one)))
 }
 
 func (c *Column) dropValid(rows int) {

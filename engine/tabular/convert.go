@@ -2,7 +2,6 @@ package tabular
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
@@ -122,7 +121,7 @@ func (c *Column) hasOnlyStrings(rows int) bool {
 
 // countKind counts among the first rows of a column of JSON.
 func (c *Column) countKind(rows int, kind CellKind) int {
-	return bytes.Count(unsafe.Slice((*byte)(unsafe.SliceData(c.Kinds)), len(c.Kinds[:rows])), []byte{byte(kind)})
+	return bytes.Count(memoryOf(c.Kinds[:rows]), []byte{byte(kind)})
 }
 
 // HasKind says whether some cell is of a kind of JSON.
@@ -428,11 +427,4 @@ func (c *Column) value(i int, zone *calendar.Zone) schema.Value {
 		v.I = c.Ints[i]
 	}
 	return v
-}
-
-func appendFloats(dst []byte, fs []float64) []byte {
-	for _, f := range fs {
-		dst = binary.LittleEndian.AppendUint64(dst, math.Float64bits(f))
-	}
-	return dst
 }

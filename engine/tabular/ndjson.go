@@ -406,8 +406,16 @@ func (c *Column) addCell(row int, v *cell) {
 	}
 	c.Filled = c.Filled || v.kind != CellObjects
 	c.HasObjects = c.HasObjects || v.kind == CellObjects
-	c.text(row, v.text)
 	c.Kinds = append(c.Kinds, v.kind)
+	end := len(c.Texts.Bytes)
+	if len(v.text) > copyBytes || cap(v.text) < copyBytes || cap(c.Texts.Bytes)-end < copyBytes || row&63 == 0 {
+		c.text(row, v.text)
+		return
+	}
+	*(*[copyBytes]byte)(c.Texts.Bytes[end : end+copyBytes]) = [copyBytes]byte(v.text[:copyBytes]) // the next text overwrites what is too much
+	c.Texts.Bytes = c.Texts.Bytes[:end+len(v.text)]
+	c.Texts.Off = append(c.Texts.Off, uint32(end+len(v.text)))
+	c.Valid[row>>6] |= 1 << (row & 63)
 }
 
 // undo takes the cells of the row that is being added back.
