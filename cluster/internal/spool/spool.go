@@ -29,6 +29,9 @@ type Extent struct {
 // Append stores a copy of some bytes.
 func (s *Spool) Append(content []byte) (Extent, error) {
 	if len(s.memory)+len(content) <= memoryBytes {
+		if size := len(s.memory) + len(content); size > cap(s.memory) && size > memoryBytes/16 { // growing step by step would touch five times as much
+			s.memory = append(make([]byte, 0, memoryBytes), s.memory...)
+		}
 		s.memory = append(s.memory, content...)
 		return Extent{Offset: int64(len(s.memory) - len(content)), Size: len(content)}, nil
 	}

@@ -159,7 +159,9 @@ func (f *Frames) message() (*ipc.Message, error) {
 	if bodySize < 0 || bodySize > f.limit {
 		return nil, ErrMemory
 	}
+	const believedBytes = 4 << 20 // beyond that, memory grows with what arrives
 	var body bytes.Buffer
+	body.Grow(int(min(bodySize, believedBytes)) + bytes.MinRead)
 	if n, err := io.CopyN(&body, f.r, bodySize); n != bodySize {
 		return nil, torn(err)
 	}
