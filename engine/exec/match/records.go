@@ -36,7 +36,7 @@ func (s Shard) contacts(spec *Spec, part *change.Upsert, contacts []uint32) []Ef
 			if effects[i] != Keeps {
 				continue
 			}
-			if h.changes(col, i, h.ofStored(column.CellAt(chunks, row))) {
+			if stored, at := column.CellAt(chunks, row); h.changesStored(col, i, stored, at) {
 				effects[i] = Changes
 			}
 		}
@@ -101,6 +101,19 @@ func LookupRows(spec *Spec, part *change.Upsert, has func(key string) bool, valu
 		}
 	}
 	return effects
+}
+
+// changesStored is changes for value `at` of a chunk, which may be nil. A plain assignment needs no hashes.
+func (h *hasher) changesStored(c *change.Column, i int, stored *column.Chunk, at int) bool {
+	if c.Op(i) == change.OpSet && stored != nil && !stored.Null(at) && stored.Type() == c.Type && c.Type == h.typ {
+		if c.Type.Kind == schema.KindText {
+			return string(stored.TextIn(&h.buffer, at)) != string(c.Text(i))
+		}
+		if c.Ints != nil {
+			return stored.Int(at) != c.Ints[i]
+		}
+	}
+	return h.changes(c, i, h.ofStored(stored, at))
 }
 
 // changes says whether row i of a column would change a stored value.
