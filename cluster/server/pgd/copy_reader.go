@@ -2,6 +2,7 @@ package pgd
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -141,6 +142,9 @@ func (r *copyReader) skip(a, b byte) (_ byte, skipped bool) {
 // readLine reads a row of text or CSV.
 func (r *copyReader) readLine() error {
 	r.data, r.cells = r.data[:0], r.cells[:0]
+	if r.readPlainLine() {
+		return nil
+	}
 	for more := true; more; {
 		begin := len(r.data)
 		quoted, last, err := r.readCell()
@@ -166,6 +170,25 @@ func (r *copyReader) readLine() error {
 		}
 	}
 	return nil
+}
+
+// readPlainLine reads a line that has arrived whole and has no quote, backslash or carriage return, and says whether there was one.
+func (r *copyReader) readPlainLine() bool {
+	arrived, _ := r.in.Peek(r.in.Buffered())
+	line, _, isWhole := bytes.Cut(arrived, []byte{'\n'})
+	isSpecial := bytes.IndexByte(line, r.quote) >= 0 || bytes.IndexByte(line, '\\') >= 0 || bytes.IndexByte(line, '\r') >= 0
+	if !isWhole || isSpecial || len(line) > maxCopyRow || r.delimiter >= utf8.RuneSelf || !utf8.Valid(line) {
+		return false
+	}
+	if bytes.Count(line, []byte{r.delimiter}) >= maxCopyColumns {
+		return false
+	}
+	for cell := range bytes.SplitSeq(line, []byte{r.delimiter}) {
+		r.data = append(r.data, cell...)
+		r.cells = append(r.cells, cellEnd{len(r.data), string(cell) == r.null})
+	}
+	_, _ = r.in.Discard(len(line) + 1) // it is buffered
+	return true
 }
 
 // readCell appends a cell to data, that of CSV without its quotes, and returns the byte that ended it.
