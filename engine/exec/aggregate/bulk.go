@@ -58,9 +58,7 @@ func (t *Table) AddFloats(i int, slots []int32, floats []float64, rows []uint32,
 	case *count:
 		t.AddRows(i, slots, rows)
 	case *floatSum:
-		for _, row := range rows {
-			growth += y.addFloat(slots[row], floats[row])
-		}
+		growth = y.addFloats(slots, floats, rows)
 	case *percentile:
 		for _, row := range rows {
 			scratch[row] = exact.RankFloat(floats[row])

@@ -2,7 +2,7 @@ package aggregate
 
 import (
 	"bytes"
-	"math/big"
+	"math"
 	"slices"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -13,19 +13,18 @@ import (
 // Result returns the final value of aggregate i for a slot, or exact.ErrOverflow.
 func (t *Table) Result(i int, slot int32) (scalar.Value, error) { return t.aggregators[i].result(slot) }
 
-// ExactResult returns the unrounded count or sum of aggregate i for a slot, or nil if an input was infinite.
-func (t *Table) ExactResult(i int, slot int32) *big.Rat {
-	switch y := t.aggregators[i].(type) {
-	case *count:
-		return new(big.Rat).SetUint64(y.n[slot])
-	case *sum:
-		return y.combined(slot).Rat()
-	case *floatSum:
-		if y.sums[slot] != nil {
-			return y.sums[slot].Rat()
-		}
+// ExactResult sets a fraction to the unrounded value of aggregate i, a sum, for a slot. It is false if an input was infinite.
+func (t *Table) ExactResult(i int, slot int32, into *exact.Unreduced) bool {
+	if floats, ok := t.aggregators[i].(*floatSum); ok {
+		return into.SetFloatSum(&floats.sums[slot])
 	}
-	return new(big.Rat)
+	s := t.aggregators[i].(*sum)
+	if s.exactSums[slot] == nil {
+		into.SetDecimal(s.sum128(slot), s.inputType.Scale)
+	} else {
+		into.SetRat(s.combined(slot).Rat())
+	}
+	return true
 }
 
 // Value returns the value of a term of a slot.
@@ -211,6 +210,15 @@ func (t *Table) ResultWords(i int, slots []int32, out *Column) bool {
 		return true
 	case *sum:
 		return y.words(slots, out)
+	case *floatSum:
+		for _, slot := range slots {
+			f, err := y.float(slot)
+			if err != nil {
+				return false
+			}
+			out.add(int64(math.Float64bits(f+0)), y.n[slot] == 0) // -0 + 0 is 0
+		}
+		return true
 	case *quotientSum, *quotientMinMax:
 		return total.T.IsFraction() && out.setQuotients(y, slots)
 	case *wordMinMax:

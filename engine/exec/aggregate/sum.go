@@ -267,44 +267,41 @@ func stateAt(col arrow.Array, i int) (uint64, []byte, error) {
 type floatSum struct {
 	avg  bool
 	n    []uint64
-	sums []*exact.FloatSum // nil until the slot has a value
+	sums []exact.FloatSum
 }
 
-// floatSumBytes is the size of an exact.FloatSum, rounded up.
-const floatSumBytes = 640
-
-func (s *floatSum) bytesPerSlot() int64 { return 8 + 8 }
+func (s *floatSum) bytesPerSlot() int64 { return 8 + exact.FloatSumBytes }
 
 func (s *floatSum) grow(slots int) {
 	s.n = extended(s.n, slots)
 	s.sums = extended(s.sums, slots)
 }
 
-func (s *floatSum) sum(slot int32) (*exact.FloatSum, int64) {
-	if f := s.sums[slot]; f != nil {
-		return f, 0
-	}
-	s.sums[slot] = &exact.FloatSum{}
-	return s.sums[slot], floatSumBytes
+func (s *floatSum) add(slot int32, v scalar.Value) int64 {
+	return s.addFloats([]int32{slot}, []float64{v.Num.Float64()}, firstRows[:1])
 }
 
-func (s *floatSum) add(slot int32, v scalar.Value) int64 { return s.addFloat(slot, v.Num.Float64()) }
+// addFloats adds floats[row] to slots[row] for each of the rows, and returns the growth in bytes.
+func (s *floatSum) addFloats(slots []int32, floats []float64, rows []uint32) int64 {
+	for _, row := range rows {
+		s.n[slots[row]]++
+	}
+	return exact.AddFloats(s.sums, slots, floats, rows)
+}
 
-func (s *floatSum) addFloat(slot int32, x float64) int64 {
-	f, growth := s.sum(slot)
-	f.Add(x)
-	s.n[slot]++
-	return growth
+// float returns the result of a slot, which is 0 if it has no values.
+func (s *floatSum) float(slot int32) (float64, error) {
+	if s.avg {
+		return s.sums[slot].Mean(max(s.n[slot], 1))
+	}
+	return s.sums[slot].Float64()
 }
 
 func (s *floatSum) result(slot int32) (scalar.Value, error) {
 	if s.n[slot] == 0 {
 		return scalar.Value{}, nil
 	}
-	x, err := s.sums[slot].Float64()
-	if s.avg {
-		x, err = s.sums[slot].Mean(s.n[slot])
-	}
+	x, err := s.float(slot)
 	if errors.Is(err, exact.ErrNaN) {
 		return scalar.Value{}, nil
 	}
@@ -332,10 +329,15 @@ func (s *floatSum) mergeState(slot int32, col arrow.Array, i int) (int64, error)
 	if err != nil {
 		return 0, err
 	}
+	return s.merge(slot, n, t), nil
+}
+
+// merge adds the sum of n values to a slot, and returns the growth in bytes.
+func (s *floatSum) merge(slot int32, n uint64, sum *exact.FloatSum) int64 {
+	before := s.sums[slot].ExtraBytes()
 	s.n[slot] += n
-	f, growth := s.sum(slot)
-	f.Merge(t)
-	return growth, nil
+	s.sums[slot].Merge(sum)
+	return s.sums[slot].ExtraBytes() - before
 }
 
 func (s *floatSum) mergeFrom(slots []int32, other aggregator, from []int32) int64 {
@@ -343,11 +345,5 @@ func (s *floatSum) mergeFrom(slots []int32, other aggregator, from []int32) int6
 }
 
 func (s *floatSum) mergeSlot(slot int32, o *floatSum, from int32) int64 {
-	if o.n[from] == 0 {
-		return 0
-	}
-	s.n[slot] += o.n[from]
-	f, growth := s.sum(slot)
-	f.Merge(o.sums[from])
-	return growth
+	return s.merge(slot, o.n[from], &o.sums[from])
 }

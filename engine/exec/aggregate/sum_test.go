@@ -6,6 +6,7 @@ import (
 	"math/big"
 	"testing"
 
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -42,8 +43,9 @@ func TestSumsThatWrapRound(t *testing.T) {
 		var key, total Column
 		all.ValueWords(0, []int32{slot}, &key)
 		sum := &want[key.Words[0]]
-		if got := all.ExactResult(0, slot); got.Cmp(new(big.Rat).SetInt(sum)) != 0 {
-			t.Errorf("group %d has the sum %s, want %s", key.Words[0], got.RatString(), sum)
+		var got exact.Unreduced
+		if !all.ExactResult(0, slot, &got) || got.Sub(new(exact.Unreduced).SetRat(new(big.Rat).SetInt(sum))).Sign() != 0 {
+			t.Errorf("group %d does not have the sum %s", key.Words[0], sum)
 		}
 		isWord := all.ResultWords(0, []int32{slot}, &total)
 		if isWord != sum.IsInt64() || isWord && total.Words[0] != sum.Int64() {

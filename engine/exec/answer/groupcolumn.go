@@ -2,12 +2,12 @@ package answer
 
 import (
 	"cmp"
-	"math/big"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/gather"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -28,8 +28,10 @@ func (r *GroupRow) Group(i int) scalar.Value { return r.note(r.Table.Value(i, r.
 // Total returns a total.
 func (r *GroupRow) Total(i int) scalar.Value { return r.note(r.Table.Result(i, r.Slot)) }
 
-// ExactTotal returns a total before it is rounded.
-func (r *GroupRow) ExactTotal(i int) *big.Rat { return r.Table.ExactResult(i, r.Slot) }
+// ExactTotal is part of scalar.FinishedRow.
+func (r *GroupRow) ExactTotal(i int, into *exact.Unreduced) bool {
+	return r.Table.ExactResult(i, r.Slot, into)
+}
 
 func (r *GroupRow) note(v scalar.Value, err error) scalar.Value {
 	if err != nil {

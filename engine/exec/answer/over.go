@@ -3,6 +3,7 @@ package answer
 import (
 	"cmp"
 	"context"
+	"math"
 	"math/big"
 
 	"github.com/musterdb/muster/engine/scalar"
@@ -101,6 +102,10 @@ func (p *partition) compute(ctx context.Context) (err error) {
 			from, to := FrameOf(p.Over, i, afterPeers, n)
 			if p.bounds.Key != nil {
 				from, to = frame.rangeOf(i)
+			}
+			if i > 0 && from == frame.from && to == frame.to {
+				*out = p.out[p.slots[i-1]]
+				continue
 			}
 			frame.moveTo(ctx, from, to)
 			if ctx.Err() == nil {
@@ -252,16 +257,22 @@ func (f *frame) spread() scalar.Value {
 	if n <= f.N {
 		return scalar.Value{}
 	}
-	// The sum of the squared distances from the mean is that of the squares less sum² / n.
-	variance := new(big.Rat).Mul(&f.sum, &f.sum)
-	variance.Quo(variance, big.NewRat(n, 1))
-	variance.Sub(&f.squares, variance)
-	variance.Quo(variance, big.NewRat(n-f.N, 1))
-	if f.Fn == plan.OverDeviation {
-		return scalar.Number(exact.FromFloat(exact.RootOf(variance)))
+	var sum, squares exact.Unreduced
+	sum.SetRat(&f.sum)
+	return scalar.Number(exact.FromFloat(SpreadOf(f.Over, squares.SetRat(&f.squares).Scatter(uint64(n), &sum, &sum), n)))
+}
+
+// SpreadOf returns the variance or the deviation of n > o.N values, and uses up their exact.Unreduced.Scatter.
+func SpreadOf(o *plan.Over, scatter *exact.Unreduced, n int64) float64 {
+	variance := scatter.Over(uint64(n)).Over(uint64(n - o.N))
+	if o.Fn == plan.OverDeviation {
+		return variance.Root()
 	}
-	nearest, _ := variance.Float64()
-	return scalar.Number(exact.FromFloat(nearest))
+	nearest, err := variance.Float64()
+	if err != nil {
+		return math.Inf(1)
+	}
+	return nearest
 }
 
 // pick returns the value of a row, which is null outside of the frame.

@@ -26,6 +26,7 @@ type windowFunction struct {
 	isInOrder      bool // in this run; see clusters
 	isBoxed        bool // in this run
 	boxedResults   *rowStore
+	moments        exact.Moments // of the frame at hand, for a variance
 	windowArrays
 }
 
@@ -33,7 +34,7 @@ type windowFunction struct {
 type windowArrays struct {
 	picked []uint32 // of a function that returns the value of another row: that row, or noRow. If it is boxed: the row in boxedResults
 	counts []int64  // ranks, or how many values a frame has
-	sums   []int64
+	sums   []int64  // or the bits of the results that are FLOATs
 	totals []int64  // by partition; see computeWhole
 	best   []uint32 // the positions that no later one beats; the first within the frame has its least or greatest value
 }
@@ -71,6 +72,11 @@ func (f *windowFunction) picksRows() bool {
 	return false
 }
 
+// hasSums says whether the function adds up its values.
+func (f *windowFunction) hasSums() bool {
+	return f.Fn == plan.OverSum || f.Fn == plan.OverAvg || f.Fn == plan.OverVariance || f.Fn == plan.OverDeviation
+}
+
 // fitsWords says whether the function can be computed on the words of the rows at hand.
 func (f *windowFunction) fitsWords() bool {
 	for _, place := range []int{f.key, f.first, f.last} {
@@ -83,16 +89,20 @@ func (f *windowFunction) fitsWords() bool {
 	}
 	switch f.Fn {
 	case plan.OverVariance, plan.OverDeviation:
-		return false
+		c := f.column(f.of)
+		return f.T.Kind == schema.KindFloat && (c.isOrdered() && c.typ.Numeric() || c.hasModerateFloats())
 	case plan.OverSum, plan.OverAvg:
 		c := f.column(f.of)
+		if f.T.Kind == schema.KindFloat {
+			return c.hasModerateFloats()
+		}
 		lo, hi := kernel.Bounds(c.words)
 		limit := math.MaxInt64 / int64(len(c.words)+1)
 		hasItsType := f.Fn == plan.OverSum && f.T.Scale == c.typ.Scale && hasOrderedWords(f.T) ||
 			f.Fn == plan.OverAvg && f.T.Quotient && f.T.Kind == schema.KindDecimal
 		return c.isOrdered() && hasItsType && -limit <= lo && hi <= limit
 	case plan.OverMin, plan.OverMax:
-		return (f.column(f.of).isOrdered() || f.T.IsFraction()) && f.X.Type() == f.T
+		return (f.column(f.of).isComparable() || f.T.IsFraction()) && f.X.Type() == f.T
 	}
 	return !f.picksRows() || f.X.Type() == f.T && (f.Else == nil || f.Else.Type() == f.T)
 }
@@ -104,16 +114,16 @@ func (f *windowFunction) begin() error {
 	switch {
 	case f.isBoxed || f.picksRows():
 		return resizeRecycling(held, &f.picked, rows)
-	case f.Fn == plan.OverSum || f.Fn == plan.OverAvg:
+	case f.hasSums():
 		return cmp.Or(resizeRecycling(held, &f.sums, rows), resizeRecycling(held, &f.counts, rows))
 	}
 	return resizeRecycling(held, &f.counts, rows)
 }
 
-// compute sets the results of all rows, whose partitions the ordering has just sorted.
-func (f *windowFunction) compute(partitions *clusters) error {
+// compute sets the results of all rows, whose partitions the ordering has just sorted unless no function needs that.
+func (f *windowFunction) compute(partitions *clusters, isSorted bool) error {
 	f.isInOrder = partitions.isInOrder
-	if err := f.begin(); err != nil || !f.isBoxed && f.computeRunning(partitions) {
+	if err := f.begin(); err != nil || !f.isBoxed && isSorted && f.computeRunning(partitions) {
 		return err
 	}
 	unchecked := 0 // rows since the context was looked at
@@ -150,6 +160,9 @@ func (f *windowFunction) computePartition(rows []uint32) error {
 	case plan.OverFirst, plan.OverLast, plan.OverNth:
 		f.pickInFrames(rows)
 	default:
+		if f.T.Kind == schema.KindFloat {
+			return f.addUpToFloats(rows)
+		}
 		f.addUp(rows)
 	}
 	return nil
@@ -167,6 +180,10 @@ type frame struct{ from, to, afterPeers int }
 
 // moveFrame moves a frame from the row before a position to the row there.
 func (f *windowFunction) moveFrame(fr *frame, rows []uint32, position int) {
+	if f.seesWholePartition() { // which may not be sorted
+		fr.to = len(rows)
+		return
+	}
 	if f.key >= 0 {
 		keys, row := f.column(f.key).words, rows[position]
 		for fr.to < len(rows) && (f.last < 0 || keys[rows[fr.to]] <= f.column(f.last).words[row]) {
@@ -214,7 +231,7 @@ func (f *windowFunction) pickExtremes(rows []uint32) error {
 			if c.isNull(rows[offered]) {
 				continue
 			}
-			for len(best) > 0 && c.isGreater(rows[offered], rows[best[len(best)-1]]) == (f.Fn == plan.OverMax) {
+			for len(best) > 0 && f.beats(c, rows[offered], rows[best[len(best)-1]]) {
 				best = best[:len(best)-1]
 			}
 			best = append(best, uint32(offered))
@@ -228,6 +245,22 @@ func (f *windowFunction) pickExtremes(rows []uint32) error {
 		}
 	}
 	return nil
+}
+
+// beats says whether min or max prefers the value of a row to that of another. Neither is null.
+func (f *windowFunction) beats(c *storedColumn, a, b uint32) bool {
+	if f.Fn == plan.OverMin {
+		a, b = b, a
+	}
+	switch {
+	case c.isBoxed:
+		return c.compareQuotients(a, b) > 0
+	case c.typ.Kind == schema.KindText:
+		return f.w.e.scratch.CompareCodes(c.texts.dictionary(), int(c.words[a]), int(c.words[b])) > 0
+	case c.typ.Kind == schema.KindFloat:
+		return c.float(a) > c.float(b)
+	}
+	return c.words[a] > c.words[b]
 }
 
 // addUp computes counts and sums. Each row enters the frame once, and leaves it once.
@@ -258,6 +291,63 @@ func (f *windowFunction) addUp(rows []uint32) {
 			f.sums[row] = sum
 		}
 	}
+}
+
+// addUpToFloats is addUp for the functions whose result is a FLOAT. It sets counts to 0 where that is null, and to 1 elsewhere.
+func (f *windowFunction) addUpToFloats(rows []uint32) error {
+	c := f.argument()
+	spreads, ofFloats := f.Fn == plan.OverVariance || f.Fn == plan.OverDeviation, c.typ.Kind == schema.KindFloat
+	var sum exact.FloatSum
+	var count int64
+	f.moments.Reset()
+	add := func(rows []uint32, sign int64) {
+		for _, row := range rows {
+			switch {
+			case c.isNull(row):
+				continue
+			case !spreads:
+				sum.Add(float64(sign) * c.float(row))
+			case ofFloats:
+				f.moments.AddFloat(c.float(row), sign)
+			default:
+				f.moments.AddWord(c.words[row], sign)
+			}
+			count += sign
+		}
+	}
+	// Moderate FLOATs and words cannot overflow.
+	value := func() (result float64, isKnown bool) {
+		switch {
+		case count <= 0 || spreads && count <= f.N:
+			return 0, false
+		case f.Fn == plan.OverSum:
+			result, _ = sum.Float64()
+		case f.Fn == plan.OverAvg:
+			result, _ = sum.Mean(uint64(count))
+		case ofFloats:
+			result = answer.SpreadOf(f.Over, f.moments.ScatterOfFloats(uint64(count)), count)
+		default:
+			result = answer.SpreadOf(f.Over, f.moments.ScatterOfWords(uint64(count), c.typ.Scale), count)
+		}
+		return result, true
+	}
+	var fr frame
+	var result float64
+	isKnown := false
+	for i, row := range rows {
+		before := fr
+		f.moveFrame(&fr, rows, i)
+		if fr.to > before.to || fr.from > before.from {
+			add(rows[before.to:fr.to], 1)
+			add(rows[before.from:fr.from], -1)
+			result, isKnown = value()
+		}
+		f.sums[row], f.counts[row] = int64(math.Float64bits(result)), int64(kernel.Bit(isKnown))
+		if i%maxBatchRows == maxBatchRows-1 && f.w.e.ctx.Err() != nil {
+			return f.w.e.ctx.Err()
+		}
+	}
+	return nil
 }
 
 // addUpQuotients is addUp for quotients. Rows with the same frame share a row of boxedResults.
@@ -350,7 +440,7 @@ func (f *windowFunction) resultsOf(from, rows int) values {
 		return e.ofWords(c.typ, c.words[from+int(f.N):][:rows], e.validRows(c, f.picked[from:from+rows]))
 	case f.picksRows():
 		return e.takeStored(f.column(f.of), f.picked[from:from+rows])
-	case f.Fn != plan.OverSum && f.Fn != plan.OverAvg:
+	case !f.hasSums():
 		return e.ofWords(f.T, f.counts[from:from+rows], nil)
 	}
 	counts := f.counts[from : from+rows]
@@ -358,7 +448,7 @@ func (f *windowFunction) resultsOf(from, rows int) values {
 	kernel.RangeI64(valid, counts, 1, math.MaxInt64)
 	setNulls(counts, valid, 1) // a denominator must be positive
 	v := e.ofWords(f.T, f.sums[from:from+rows], valid)
-	if f.Fn == plan.OverAvg {
+	if f.Fn == plan.OverAvg && f.T.Kind != schema.KindFloat {
 		v.vector.Scale = f.X.Type().Scale
 		v.vector.Den = e.ofWords(intType, counts, nil).vector
 	}

@@ -4,6 +4,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/internal/bycontact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // Ranks, lag and lead have no frame, and most frames begin with their partition. Such functions take one pass over the sorted rows of all
@@ -23,9 +24,17 @@ func (f *windowFunction) computeRunning(partitions *clusters) bool {
 	case plan.OverShift:
 		shiftRows(f.picked, partitions, f.N)
 	default:
-		return f.key < 0 && f.Preceding == plan.Unbounded && f.Anchor == 0 && f.accumulate(rows)
+		return f.key < 0 && f.Preceding == plan.Unbounded && f.Anchor == 0 && f.hasPlainWords() && f.accumulate(rows)
 	}
 	return true
+}
+
+// hasPlainWords is false if the function adds or compares its values, and their words do not do for that.
+func (f *windowFunction) hasPlainWords() bool {
+	if f.Fn == plan.OverMin || f.Fn == plan.OverMax {
+		return f.argument().isOrdered()
+	}
+	return !f.hasSums() || f.T.Kind != schema.KindFloat
 }
 
 // accumulate computes the value up to each row, and then gives each row that of the last one in its frame.
@@ -50,9 +59,6 @@ func (f *windowFunction) accumulate(rows []uint32) bool {
 		runningCounts(f.counts, rows, starts, c.nulls)
 		copyLasts(f.counts, rows, frames)
 	case plan.OverMin, plan.OverMax:
-		if c.isBoxed {
-			return false
-		}
 		runningExtremes(f.picked, rows, starts, c, f.Fn == plan.OverMax)
 		copyLasts(f.picked, rows, frames)
 	case plan.OverFirst:

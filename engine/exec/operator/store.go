@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"math"
 	"math/bits"
+	"slices"
 
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
@@ -213,6 +215,20 @@ func (c *storedColumn) isNull(row uint32) bool { return len(c.nulls) > 0 && hasB
 
 // isOrdered says whether the words of a column are in the order of its values.
 func (c *storedColumn) isOrdered() bool { return !c.isBoxed && hasOrderedWords(c.typ) }
+
+// isComparable says whether the values of a column can be compared without being decoded into boxes.
+func (c *storedColumn) isComparable() bool {
+	return c.isOrdered() || !c.isBoxed && (c.typ.Kind == schema.KindText || c.typ.Kind == schema.KindFloat)
+}
+
+// float returns a row of a column of FLOATs that is not boxed.
+func (c *storedColumn) float(row uint32) float64 { return math.Float64frombits(uint64(c.words[row])) }
+
+// hasModerateFloats says whether a column has only FLOATs that exact.Moments takes.
+func (c *storedColumn) hasModerateFloats() bool {
+	isExtreme := func(word int64) bool { return !exact.HasExactSquare(math.Float64frombits(uint64(word))) }
+	return !c.isBoxed && c.typ.Kind == schema.KindFloat && !slices.ContainsFunc(c.words, isExtreme)
+}
 
 func hasOrderedWords(t plan.Type) bool {
 	switch t.Kind {

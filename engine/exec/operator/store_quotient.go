@@ -90,14 +90,6 @@ func (c *storedColumn) addTo(e *execution, sums []exact.QuotientSum, rows []uint
 	}
 }
 
-// isGreater compares two rows that are not null, of a column that is ordered or has quotients.
-func (c *storedColumn) isGreater(a, b uint32) bool {
-	if c.isBoxed {
-		return c.compareQuotients(a, b) > 0
-	}
-	return c.words[a] > c.words[b]
-}
-
 // takeQuotients is takeStored of quotients.
 func (c *storedColumn) takeQuotients(e *execution, rows []uint32) values {
 	valid := e.validRows(c, rows)

@@ -7,20 +7,29 @@ import (
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/kernel"
+	"github.com/musterdb/muster/storage/schema"
 )
 
-// A total over a whole partition is a GROUP BY whose result goes back to each row. It needs neither clusters nor an order.
+// A total over a whole partition is a GROUP BY whose result goes back to each row. It needs no order, and on plain words no clusters.
 
-// hasOnlyWholeFrames says whether all functions of a window are such totals, in the rows at hand.
+// seesWholePartition says whether all rows of a partition have all its rows for their frame.
+func (f *windowFunction) seesWholePartition() bool {
+	reachesEnd := f.Peers && len(f.Order) == 0 || !f.Peers && f.Following == plan.Unbounded
+	return f.key < 0 && f.Preceding == plan.Unbounded && reachesEnd
+}
+
+// hasOnlyWholeFrames says whether all functions of a window are such totals, in the rows at hand. Of the FLOATs 0 and −0, the order
+// decides which is the least.
 func (w *window) hasOnlyWholeFrames() bool {
 	return !slices.ContainsFunc(w.functions, func(f *windowFunction) bool {
-		switch f.Fn {
-		case plan.OverCount, plan.OverSum, plan.OverAvg, plan.OverMin, plan.OverMax:
-			reachesEnd := f.Peers && len(f.Order) == 0 || !f.Peers && f.Following == plan.Unbounded
-			return f.key >= 0 || f.Preceding != plan.Unbounded || !reachesEnd || !f.fitsWords() || f.picksRows() && f.argument().isBoxed
-		}
-		return true
+		isExtreme := (f.Fn == plan.OverMin || f.Fn == plan.OverMax) && f.T.Kind != schema.KindFloat && !f.T.Quotient
+		return f.Fn != plan.OverCount && !f.hasSums() && !isExtreme || !f.seesWholePartition() || !f.fitsWords()
 	})
+}
+
+// hasOnlyPlainWords says whether all functions of a window satisfy hasPlainWords.
+func (w *window) hasOnlyPlainWords() bool {
+	return !slices.ContainsFunc(w.functions, func(f *windowFunction) bool { return !f.hasPlainWords() })
 }
 
 // computeWhole sets the results of all rows, given the number of each row's partition.

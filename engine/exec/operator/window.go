@@ -102,7 +102,8 @@ func (w *windower) add(b batch) error {
 }
 
 func (w *windower) compute(window *window) (err error) {
-	if keyOf := window.clusters.keyOf; len(keyOf) > 0 && window.hasOnlyWholeFrames() {
+	areWhole, arePlain := window.hasOnlyWholeFrames(), window.hasOnlyPlainWords()
+	if keyOf := window.clusters.keyOf; len(keyOf) > 0 && areWhole && arePlain {
 		for i := 0; i < len(window.functions) && err == nil; i++ {
 			err = cmp.Or(window.functions[i].computeWhole(keyOf, window.keys.len), w.e.ctx.Err())
 		}
@@ -112,11 +113,14 @@ func (w *windower) compute(window *window) (err error) {
 		return err
 	}
 	partitions := &window.clusters
-	if err := window.order.sort(w.rows, partitions, w.rows.rows); err != nil {
-		return err
+	isSorted := !areWhole || arePlain // running functions read where the ordering has marked the partitions
+	if isSorted {
+		if err := window.order.sort(w.rows, partitions, w.rows.rows); err != nil {
+			return err
+		}
 	}
 	for _, f := range window.functions {
-		if err := cmp.Or(f.compute(partitions), w.e.ctx.Err()); err != nil {
+		if err := cmp.Or(f.compute(partitions, isSorted), w.e.ctx.Err()); err != nil {
 			return err
 		}
 	}

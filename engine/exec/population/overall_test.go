@@ -129,7 +129,7 @@ func TestRoots(t *testing.T) {
 			{new(big.Rat).Add(square(middle), tiny), up},
 			{new(big.Rat).Sub(square(middle), tiny), f},
 		} {
-			if got := exact.RootOf(c.x); got != c.want {
+			if got := new(exact.Unreduced).SetRat(c.x).Root(); got != c.want {
 				t.Fatalf("the root near %v: got %v, want %v", f, got, c.want)
 			}
 		}

@@ -28,6 +28,14 @@ func CompareText(d Dictionary, code int, other []byte, buf *column.TextBuffer) i
 	return bytes.Compare(d.Text(code, buf), other)
 }
 
+// CompareCodes compares the texts of two codes as bytes.Compare does.
+func (s *Scratch) CompareCodes(d Dictionary, a, b int) int {
+	if a == b {
+		return 0
+	}
+	return CompareText(d, a, s.wholeText(d, b), &s.spare[1])
+}
+
 // wholeText returns the text of a code until the next call. Unlike Dictionary.Text it does not allocate for a long packed one.
 func (s *Scratch) wholeText(d Dictionary, code int) []byte {
 	if stored, ok := d.(*storedTexts); ok {

@@ -25,23 +25,6 @@ func FromRat(r *big.Rat, asFloat bool) (Number, error) {
 	return FromFloat(f), nil
 }
 
-// Rat returns the sum before it is rounded; nil if a term was infinite.
-func (s *FloatSum) Rat() *big.Rat {
-	if s.plus || s.minus {
-		return nil
-	}
-	s.carry()
-	m, negative := s.magnitude()
-	num := new(big.Int)
-	for i := digits - 1; i >= 0; i-- {
-		num.Lsh(num, digitBits).Or(num, big.NewInt(m[i]))
-	}
-	if negative {
-		num.Neg(num)
-	}
-	return Shifted(num, -1074)
-}
-
 // Floor returns the greatest whole number that is not above x: an INT, or of a FLOAT a FLOAT.
 func Floor(x Number) (Number, error) { return whole(x, -1) }
 

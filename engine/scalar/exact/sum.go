@@ -2,33 +2,89 @@ package exact
 
 import (
 	"math"
-	"math/big"
 	"math/bits"
+	"unsafe"
 )
 
-// The accumulator is one long fixed-point number: bit 0 is 2^-1074, the smallest FLOAT, and there is
-// room above 2^1024 for more terms than will ever be added. It is kept as digits of 32 bits in int64s,
-// so that a term touches three digits and carries wait.
-const (
-	digitBits = 32
-	digits    = (1074+1024)/digitBits + 4
-	// A digit grows by less than 2^32 with each term, so carries must move before 2^30 terms.
-	maxPending = 1 << 30
-)
-
-// FloatSum is an exact sum of FLOATs: whatever the order of the terms and however they are split over
-// merged sums, the result is the same and is rounded once. The zero FloatSum is an empty sum. It takes
-// about half a kilobyte.
+// FloatSum is an exact sum of FLOATs: whatever the order of the terms and however they are split over merged sums, the result is the same
+// and is rounded once. The zero FloatSum is an empty sum. It must not be copied.
+//
+// A finite FLOAT is an integer of 53 bits times 2^(shift−1074). Terms whose sizes are like that of the first are added in 192 bits, which
+// leave room for 2^63 of them. Only the others need a longSum.
 type FloatSum struct {
-	digit    [digits]int64
-	pending  int
+	near     wide // times 2^(anchor−1074)
+	far      *longSum
+	anchor   uint16
 	plus     bool // +Inf was added
 	minus    bool // −Inf was added
 	nonEmpty bool
 }
 
+const (
+	// FloatSumBytes is the memory of a FloatSum, without its ExtraBytes.
+	FloatSumBytes = int64(unsafe.Sizeof(FloatSum{}))
+	longSumBytes  = 576 // as it is allocated
+
+	mantissaBits = 53
+	minExponent  = -1074                   // of the smallest FLOAT
+	nearBits     = 127                     // of a term in FloatSum.near
+	maxOffset    = nearBits - mantissaBits // of a shift from the anchor
+	maxAnchor    = 0x7fe - 1 - maxOffset   // keeps infinities beyond maxOffset
+)
+
+// ExtraBytes returns the memory that terms of very different sizes have taken.
+func (s *FloatSum) ExtraBytes() int64 {
+	if s.far == nil {
+		return 0
+	}
+	return longSumBytes
+}
+
 // Add adds a term, which must not be NaN.
 func (s *FloatSum) Add(f float64) {
+	AddFloats(unsafe.Slice(s, 1), []int32{0}, []float64{f}, []uint32{0})
+}
+
+// AddFloats adds floats[row] to sums[slots[row]] for each of the rows, and returns the growth of their ExtraBytes.
+func AddFloats(sums []FloatSum, slots []int32, floats []float64, rows []uint32) (growth int64) {
+	for rows = addNearFloats(sums, slots, floats, rows); len(rows) > 0; rows = addNearFloats(sums, slots, floats, rows[1:]) {
+		s := &sums[slots[rows[0]]]
+		growth -= s.ExtraBytes()
+		s.addAny(floats[rows[0]])
+		growth += s.ExtraBytes()
+	}
+	return growth
+}
+
+// addNearFloats adds rows until a term does not suit the anchor of its sum, and returns those from that one on. It takes no branch on the
+// sign or the size of a term, which could not be predicted.
+func addNearFloats(sums []FloatSum, slots []int32, floats []float64, rows []uint32) []uint32 {
+	for i, row := range rows {
+		s, b := &sums[slots[row]], math.Float64bits(floats[row])
+		offset := b>>52&0x7ff - 1 - uint64(s.anchor)
+		if offset > maxOffset {
+			if b<<1 == 0 && s.nonEmpty {
+				continue
+			}
+			return rows[i:]
+		}
+		s.nonEmpty = true
+		sign := int64(b) >> 63
+		s.near.addShifted(int64(b&(1<<52-1)|1<<52)^sign-sign, offset)
+	}
+	return nil
+}
+
+// addShifted adds x · 2^offset, which must fit into 128 bits.
+func (w *wide) addShifted(x int64, offset uint64) {
+	lo, hi := uint64(x)<<(offset&63), uint64(x>>1>>(^offset&63))
+	if offset >= 64 {
+		lo, hi = 0, lo
+	}
+	w.add(wide{lo, hi, uint64(x >> 63)})
+}
+
+func (s *FloatSum) addAny(f float64) {
 	b := math.Float64bits(f)
 	exp, mant := int(b>>52&0x7ff), b&(1<<52-1)
 	s.nonEmpty = true
@@ -42,82 +98,114 @@ func (s *FloatSum) Add(f float64) {
 	default:
 		mant |= 1 << 52
 	}
-	if s.pending++; s.pending >= maxPending {
-		s.carry()
+	s.addTerm(mant, exp-1, int64(b)>>63|1)
+}
+
+// addTerm adds sign · mant · 2^(shift−1074), where mant has at most 53 bits.
+func (s *FloatSum) addTerm(mant uint64, shift int, sign int64) {
+	if mant == 0 {
+		return
 	}
-	s.place(mant, uint(exp-1), int64(b)>>63|1)
+	if s.near == (wide{}) {
+		s.anchor = uint16(min(max(shift-maxOffset/2, 0), maxAnchor))
+	}
+	zeros := bits.TrailingZeros64(mant)
+	offset := shift + zeros - int(s.anchor)
+	if offset >= 0 && offset+bits.Len64(mant>>zeros) <= nearBits {
+		s.near.addShifted(sign*int64(mant>>zeros), uint64(offset))
+		return
+	}
+	s.long().add(mant, shift, sign)
 }
 
-// place adds sign · mant · 2^(shift−1074). It takes no branch on the sign, which could not be predicted.
-func (s *FloatSum) place(mant uint64, shift uint, sign int64) {
-	at, off := shift/digitBits, shift%digitBits
-	hi, lo := bits.Mul64(mant, 1<<off)
-	d := s.digit[at : at+3 : at+3]
-	d[0] += sign * int64(lo&math.MaxUint32)
-	d[1] += sign * int64(lo>>digitBits)
-	d[2] += sign * int64(hi)
+func (s *FloatSum) long() *longSum {
+	if s.far == nil {
+		s.far = &longSum{}
+	}
+	return s.far
 }
 
-// Merge adds all terms of t, which is left as it is in value.
+// eachDigit calls add with terms whose sum is sign · an integer · 2^(shift−1074). The lowest comes first, since an anchor leaves more room
+// above a short term than below it.
+func eachDigit(words []uint64, shift int, sign int64, add func(mant uint64, shift int, sign int64)) {
+	for i := range 2 * len(words) {
+		if digit := words[i/2] >> (i % 2 * digitBits) & math.MaxUint32; digit != 0 {
+			add(digit, shift+i*digitBits, sign)
+		}
+	}
+}
+
+func (s *FloatSum) eachNearDigit(add func(mant uint64, shift int, sign int64)) {
+	size, sign := s.near.magnitude()
+	eachDigit(size[:], int(s.anchor), sign, add)
+}
+
+// Merge adds all terms of t, which it only reads.
 func (s *FloatSum) Merge(t *FloatSum) {
-	s.carry()
-	t.carry()
-	for i := range s.digit {
-		s.digit[i] += t.digit[i]
+	if s.near == (wide{}) || s.anchor == t.anchor {
+		s.anchor = t.anchor
+		s.near.add(t.near)
+	} else {
+		t.eachNearDigit(s.addTerm)
 	}
-	s.pending = 2
+	if t.far != nil {
+		s.long().merge(*t.far)
+	}
 	s.plus = s.plus || t.plus
 	s.minus = s.minus || t.minus
 	s.nonEmpty = s.nonEmpty || t.nonEmpty
 }
 
-// carry brings every digit but the topmost into [0, 2^32); the topmost keeps the sign.
-func (s *FloatSum) carry() {
-	var c int64
-	for i := range s.digit[:digits-1] {
-		v := s.digit[i] + c
-		c = v >> digitBits
-		s.digit[i] = v & math.MaxUint32
+// whole returns all finite terms as one carried longSum.
+func (s *FloatSum) whole() (all longSum) {
+	if s.far != nil {
+		all = *s.far
 	}
-	s.digit[digits-1] += c
-	s.pending = 1
+	s.eachNearDigit(all.add)
+	all.carry()
+	return all
+}
+
+// setLong gives an empty sum the value of a carried longSum.
+func (s *FloatSum) setLong(all *longSum) {
+	var room [digits/2 + 1]uint64
+	words, sign := all.magnitude(room[:0])
+	if words[len(words)-1] != 0 || words[len(words)-2] != 0 { // addTerm has no room for the highest digits
+		s.far = new(*all)
+		return
+	}
+	eachDigit(words, 0, sign, s.addTerm)
+}
+
+// magnitude appends the words of an integer, lowest first. The finite terms add up to sign · that integer · 2^exp.
+func (s *FloatSum) magnitude(dst []uint64) (words []uint64, exp int, sign int64) {
+	if s.far == nil {
+		size, sign := s.near.magnitude()
+		return append(dst, size[:]...), int(s.anchor) + minExponent, sign
+	}
+	all := s.whole()
+	words, sign = all.magnitude(dst)
+	return words, minExponent, sign
 }
 
 // Float64 returns the sum as the nearest FLOAT, ties to even. It is ErrOverflow if finite terms sum up
 // to more than a FLOAT holds and ErrNaN if both infinities were added.
-func (s *FloatSum) Float64() (float64, error) {
-	if s.plus || s.minus {
-		return s.infinite()
-	}
-	s.carry()
-	m, negative := s.magnitude()
-	f, err := m.round()
-	if negative {
-		f = -f
-	}
-	return f, err
-}
+func (s *FloatSum) Float64() (float64, error) { return s.Mean(1) }
 
 // Mean returns the sum divided by n > 0 as the nearest FLOAT, rounded once.
 func (s *FloatSum) Mean(n uint64) (float64, error) {
 	if s.plus || s.minus {
 		return s.infinite()
 	}
-	s.carry()
-	m, negative := s.magnitude()
-	num := new(big.Int)
-	for i := digits - 1; i >= 0; i-- {
-		num.Lsh(num, digitBits).Or(num, big.NewInt(m[i]))
+	const fractionWords = 2 // they give any quotient more bits than a FLOAT has
+	var room [fractionWords + len(wide{})]uint64
+	words, exp, sign := s.magnitude(room[:fractionWords])
+	var rest uint64
+	for i := len(words) - 1; i >= 0 && n > 1; i-- {
+		words[i], rest = bits.Div64(rest, words[i], n)
 	}
-	den := new(big.Int).SetUint64(n)
-	f, _ := new(big.Rat).SetFrac(num, den.Lsh(den, 1074)).Float64()
-	if math.IsInf(f, 0) {
-		return 0, ErrOverflow
-	}
-	if negative {
-		f = -f
-	}
-	return f, nil
+	f, err := roundToFloat(words, exp-64*fractionWords, rest != 0)
+	return float64(sign) * f, err
 }
 
 func (s *FloatSum) infinite() (float64, error) {
@@ -130,70 +218,40 @@ func (s *FloatSum) infinite() (float64, error) {
 	return math.Inf(-1), nil
 }
 
-// long is the digits of a magnitude, each in [0, 2^32).
-type long [digits]int64
-
-// magnitude returns the absolute value of a carried sum.
-func (s *FloatSum) magnitude() (m long, negative bool) {
-	if s.digit[digits-1] >= 0 {
-		return s.digit, false
-	}
-	var c int64
-	for i, v := range s.digit {
-		v = c - v
-		c = v >> digitBits
-		m[i] = v & math.MaxUint32
-	}
-	return m, true
-}
-
-// round returns the nearest FLOAT of a magnitude.
-func (m *long) round() (float64, error) {
-	top := digits - 1
-	for top > 0 && m[top] == 0 {
+// roundToFloat returns the FLOAT nearest to an integer · 2^exp, ties to even, or ErrOverflow. The integer's lowest word comes first.
+// hasRest says that a fraction follows it, and it must then have more than 53 bits.
+func roundToFloat(words []uint64, exp int, hasRest bool) (float64, error) {
+	top := len(words) - 1
+	for top >= 0 && words[top] == 0 {
 		top--
 	}
-	length := top*digitBits + bits.Len64(uint64(m[top])) // in bits
-	if length <= 53 {
-		return math.Float64frombits(m.window(0)), nil // exact: the bits of a FLOAT of that size are its integer
+	if top < 0 {
+		return 0, nil
 	}
-	shift := length - 53
-	mant := m.window(shift)
-	if m.bit(shift-1) && (mant&1 == 1 || m.below(shift-1)) {
+	// The number is first · 2^exp and a rest, where first has 64 bits.
+	zeros := bits.LeadingZeros64(words[top])
+	first := words[top] << zeros
+	if top > 0 {
+		first |= words[top-1] >> (64 - zeros)
+		hasRest = hasRest || words[top-1]<<zeros != 0
+	}
+	for _, word := range words[:max(top-1, 0)] {
+		hasRest = hasRest || word != 0
+	}
+	exp += 64*top - zeros
+
+	dropped := max(64-mantissaBits, minExponent-exp)
+	if dropped > 64 {
+		return 0, nil
+	}
+	mant, tail := first>>dropped, first<<(64-dropped)
+	if tail > 1<<63 || tail == 1<<63 && (hasRest || mant&1 == 1) {
 		mant++
 	}
 	// A mantissa that was rounded up to 2^53 carries into the exponent, as it should.
-	b := uint64(shift)<<52 + mant
+	b := uint64(min(exp+dropped-minExponent, 0x7ff))<<52 + mant
 	if b >= 0x7ff<<52 {
 		return 0, ErrOverflow
 	}
 	return math.Float64frombits(b), nil
-}
-
-// window returns the 53 bits from bit shift on.
-func (m *long) window(shift int) uint64 {
-	var w uint64
-	at, off := shift/digitBits, uint(shift%digitBits)
-	for i := range 3 {
-		if at+i < digits {
-			w |= uint64(m[at+i]) << (uint(i) * digitBits) >> off
-		}
-		if i == 2 && at+2 < digits && off > 0 {
-			w |= uint64(m[at+2]) << (2*digitBits - off)
-		}
-	}
-	return w & (1<<53 - 1)
-}
-
-func (m *long) bit(i int) bool { return m[i/digitBits]>>(i%digitBits)&1 == 1 }
-
-// below says whether any bit under bit i is set.
-func (m *long) below(i int) bool {
-	at := i / digitBits
-	for _, v := range m[:at] {
-		if v != 0 {
-			return true
-		}
-	}
-	return m[at]&(1<<(i%digitBits)-1) != 0
 }

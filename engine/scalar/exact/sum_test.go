@@ -55,7 +55,15 @@ func checkSum(t *testing.T, r *rand.Rand, terms []float64) {
 	if err != nil || got != want {
 		t.Fatalf("sum of %v = %v, %v; want %v", terms, got, err, want)
 	}
-	parts[0].Merge(&parts[1])
+	mean, _ := new(big.Rat).Quo(ratSum(terms...), big.NewRat(int64(len(terms)+1), 1)).Float64()
+	if got, err := whole.Mean(uint64(len(terms) + 1)); err != nil || got != mean {
+		t.Fatalf("mean of %v and 0 = %v, %v; want %v", terms, got, err, mean)
+	}
+	sent, err := ReadFloatSum(parts[1].Append(nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	parts[0].Merge(sent)
 	parts[2].Merge(&parts[0])
 	if merged, err := parts[2].Float64(); err != nil || merged != want {
 		t.Fatalf("merged sum = %v, %v; want %v", merged, err, want)
@@ -70,8 +78,13 @@ func TestFloatSumAgainstBig(t *testing.T) {
 	r := rand.New(rand.NewSource(seed))
 	for range 3000 {
 		terms := make([]float64, r.Intn(40))
+		size, spread := r.Intn(2080)-1100, 1+r.Intn(90)
+		areAlike := r.Intn(2) == 0
 		for i := range terms {
 			terms[i] = randomFloat(r)
+			if areAlike {
+				terms[i] = math.Ldexp(r.Float64()-0.5, min(size+r.Intn(spread), 1023))
+			}
 			if i > 0 && r.Intn(3) == 0 {
 				terms[i] = -terms[r.Intn(i)] // cancellation
 			}
@@ -103,12 +116,14 @@ func TestFloatSumCases(t *testing.T) {
 
 // TestFloatSumCarry forces the carry that otherwise comes after 2^30 terms.
 func TestFloatSumCarry(t *testing.T) {
-	var s FloatSum
+	s := FloatSum{far: &longSum{}}
+	s.Add(1e100) // keeps the other terms out of near
 	for range 1000 {
 		s.Add(math.Nextafter(1, 2))
-		s.pending = maxPending - 1
+		s.far.pending = maxPending - 1
 		s.Add(-0.5)
 	}
+	s.Add(-1e100)
 	terms := []float64{}
 	for range 1000 {
 		terms = append(terms, math.Nextafter(1, 2), -0.5)
@@ -120,10 +135,10 @@ func TestFloatSumCarry(t *testing.T) {
 
 // TestFloatSumCarryInTime has a digit that the next term would overflow.
 func TestFloatSumCarryInTime(t *testing.T) {
-	var s FloatSum
-	s.Add(0)
+	s := FloatSum{far: &longSum{}}
+	s.Add(5e-324) // keeps the next term out of near
 	const digit = 40
-	s.digit[digit], s.pending = math.MaxInt64-10, maxPending-1
+	s.far.digit[digit], s.far.pending = math.MaxInt64-10, maxPending-1
 	term := math.Ldexp(1<<20, digit*digitBits-1074)
 	s.Add(term)
 	want := math.Ldexp(math.MaxInt64, digit*digitBits-1074) + term

@@ -174,9 +174,8 @@ func ReadSum(b []byte) (*Sum, error) {
 // Append appends the sum's state, which ReadFloatSum reads: what infinities were added, then the digits
 // that are not zero with their places.
 func (s *FloatSum) Append(dst []byte) []byte {
-	s.carry()
 	dst = append(dst, flag(s.nonEmpty)|flag(s.plus)<<1|flag(s.minus)<<2)
-	for i, d := range s.digit {
+	for i, d := range s.whole().digit {
 		if d != 0 {
 			dst = bin.LittleEndian.AppendUint64(append(dst, byte(i)), uint64(d))
 		}
@@ -194,6 +193,7 @@ func flag(b bool) byte {
 // ReadFloatSum reads a state that Append wrote.
 func ReadFloatSum(b []byte) (*FloatSum, error) {
 	s := &FloatSum{}
+	var all longSum
 	if len(b)%9 != 1 || b[0] > 7 {
 		return nil, errState
 	}
@@ -203,9 +203,9 @@ func ReadFloatSum(b []byte) (*FloatSum, error) {
 		if int(b[0]) >= digits || b[0] < digits-1 && d>>digitBits != 0 {
 			return nil, errState
 		}
-		s.digit[b[0]] = d
+		all.digit[b[0]] = d
 	}
-	s.pending = 1
+	s.setLong(&all)
 	return s, nil
 }
 
@@ -222,6 +222,19 @@ func (w *wide) add(x wide) {
 	w[0], c = bits.Add64(w[0], x[0], 0)
 	w[1], c = bits.Add64(w[1], x[1], c)
 	w[2], _ = bits.Add64(w[2], x[2], c)
+}
+
+func (w *wide) negated() wide {
+	x := wide{^w[0], ^w[1], ^w[2]}
+	x.add(wide{1})
+	return x
+}
+
+func (w *wide) magnitude() (size wide, sign int64) {
+	if int64(w[2]) < 0 {
+		return w.negated(), -1
+	}
+	return *w, 1
 }
 
 func (w *wide) int128() (Int128, bool) {
