@@ -209,5 +209,6 @@ func withReplaceHint(err error, name string) error {
 		return err
 	}
 	copied := *known
-	return copied.WithHint("write CREATE OR REPLACE STATIC SEGMENT %s, or ?replace=true in a request, to put this one in its place", phrase.Name(name))
+	return copied.WithHint("write CREATE OR REPLACE STATIC SEGMENT %s, or ?replace=true in a request, to put this one in its place", phrase.Name(name)).
+		Plainly(known.Msg + "; choose another name")
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/intake/load"
+	"github.com/musterdb/muster/cluster/internal/plain"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/reserve"
 	"github.com/musterdb/muster/engine/tabular"
@@ -165,6 +166,7 @@ func copyProblem(err error) Problem {
 	if said, ok := errors.AsType[*client.ServerError](err); ok {
 		return Problem{
 			Code: diag.Code(said.Code), Reason: diag.Reason(said.Reason), Message: said.Message, Hint: said.Hint, Rendered: said.Rendered, Question: said.Question,
+			Plain: plain.Of(said.Message, said.Hint, ""),
 		}
 	}
 	if errors.Is(err, context.Canceled) {

@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/internal/plain"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/english"
@@ -45,14 +46,24 @@ type Warning struct {
 	Start   int         `json:"start"`
 	End     int         `json:"end"`
 	Reason  diag.Reason `json:"reason,omitempty"`
+	// Plain has the message and the hint for people who write no statements, if those have code.
+	Plain  *plain.Words `json:"plain,omitempty"`
+	Advice *diag.Advice `json:"advice,omitempty"`
 }
 
 func warningsOf(found []diag.Warning) []Warning {
 	out := make([]Warning, len(found))
 	for i, w := range found {
-		out[i] = Warning{w.Msg, w.Hint, w.Span.Start, w.Span.End, w.Reason}
+		out[i] = Warning{w.Msg, w.Hint, w.Span.Start, w.Span.End, w.Reason, plain.Of(w.Msg, w.Hint, w.Plain), adviceIfAny(w.Advice)}
 	}
 	return out
+}
+
+func adviceIfAny(a diag.Advice) *diag.Advice {
+	if a.Statement == "" {
+		return nil
+	}
+	return &a
 }
 
 // Warn says what is rarely meant in headers of their own, since not every form of answer has a place for it.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/internal/plain"
 	"github.com/musterdb/muster/cluster/internal/usererror"
 	"github.com/musterdb/muster/query/diag"
 )
@@ -26,6 +27,9 @@ type Problem struct {
 	Rendered string      `json:"rendered,omitempty"` // message, the line with a caret, hint, answers
 	// Question is set if the input can be read in several ways.
 	Question *diag.Question `json:"question,omitempty"`
+	// Plain and Advice are as in a Warning.
+	Plain  *plain.Words `json:"plain,omitempty"`
+	Advice *diag.Advice `json:"advice,omitempty"`
 }
 
 // ProblemOf returns an error's form.
@@ -34,7 +38,7 @@ func ProblemOf(err error) Problem {
 	line, column := known.Position()
 	return Problem{
 		Code: known.Code, Reason: known.Reason, Message: known.Msg, Hint: known.Hint, Line: line, Column: column, Rendered: known.Render(),
-		Question: known.Question,
+		Question: known.Question, Plain: plain.Of(known.Msg, known.Hint, known.Plain), Advice: adviceIfAny(known.Advice),
 	}
 }
 

@@ -59,6 +59,9 @@ type Error struct {
 	Detail string `json:",omitempty"`
 	// Question is set if the input can be read in several ways, and the caller must say which one is meant.
 	Question *Question `json:",omitempty"`
+	// Plain and Advice are as in a Warning.
+	Plain  string `json:",omitempty"`
+	Advice Advice `json:",omitzero"`
 }
 
 // Warning is something legal that is rarely meant. Its place is in the statement's text.
@@ -68,6 +71,10 @@ type Warning struct {
 	Hint string // what to write instead; may be empty
 	// Reason is set if programs act on the warning.
 	Reason Reason
+	// Plain replaces Msg and Hint for people who write no statements. If it is empty, they get those clauses of both that have no code.
+	Plain string `json:",omitempty"`
+	// Advice is set if one statement settles the matter.
+	Advice Advice `json:",omitzero"`
 }
 
 // New returns an error at a span.

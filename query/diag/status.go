@@ -48,6 +48,9 @@ const (
 	ConsentToCopy Reason = "CONSENT_TO_COPY" // it copies the consents that the source has written elsewhere
 )
 
+// RefusedElsewhere is the reason of the warning that a channel would reach people whom another one refuses.
+const RefusedElsewhere Reason = "REFUSED_ELSEWHERE"
+
 // Status is how an error is called by each protocol.
 type Status struct {
 	HTTP     int

@@ -89,10 +89,15 @@ func (j *joining) ignored(c preset.Consent) []diag.Warning {
 		advice += fmt.Sprintf("let the source write %s, and ", c.State)
 	}
 	const ignores = "the channel %s does not read the consent that the source %s receives, so it can reach customers who have not subscribed"
-	return []diag.Warning{{
-		Msg:  fmt.Sprintf(ignores, quotedName(j.ch.Name), quotedName(j.src.Name)),
-		Hint: fmt.Sprintf("%sto reach only the source's subscribers, run: ALTER CHANNEL %s CONSENT (%s)", advice, quotedName(j.ch.Name), consent),
-	}}
+	warning := diag.Warning{Msg: fmt.Sprintf(ignores, quotedName(j.ch.Name), quotedName(j.src.Name))}
+	warning = warning.Advising(advice+"to reach only the source's subscribers", diag.Advice{
+		Action:    "Reach only the source’s subscribers",
+		Statement: fmt.Sprintf("ALTER CHANNEL %s CONSENT (%s)", quotedName(j.ch.Name), consent),
+	})
+	if !j.writes(c.State) {
+		warning.Advice = diag.Advice{} // the statement alone would leave the channel with nobody to reach
+	}
+	return []diag.Warning{warning}
 }
 
 // allowsForNull says whether the consent has a test that is written to pass a contact who has no value, such as opt_out IS NOT TRUE.
@@ -136,8 +141,9 @@ func (j *joining) missed(c preset.Consent, mayHaveWritten bool) []diag.Warning {
 	if len(entries) == 0 {
 		return nil
 	}
-	const apart = "the source %s writes other attributes than the channel %s reads, so %s are not reached; %sthis statement joins them"
-	join := diag.Warning{Msg: fmt.Sprintf(apart, quotedName(j.src.Name), quotedName(j.ch.Name), loss, strings.Join(doubts, "and ")), Hint: j.replacement(entries)}
+	const apart = "the source %s writes other attributes than the channel %s reads, so %s are not reached"
+	problem := fmt.Sprintf(apart, quotedName(j.src.Name), quotedName(j.ch.Name), loss)
+	join := diag.Warning{Msg: problem + "; " + strings.Join(doubts, "and ") + "this statement joins them", Hint: j.replacement(entries), Plain: problem}
 	if len(doubts) > 0 {
 		return []diag.Warning{join}
 	}
@@ -147,7 +153,8 @@ func (j *joining) missed(c preset.Consent, mayHaveWritten bool) []diag.Warning {
 	}
 	return []diag.Warning{join, {
 		Msg: "this statement then adds the subscribers whom the source has already brought", Reason: diag.ConsentToCopy,
-		Hint: fmt.Sprintf("UPDATE contacts SET %[1]s = %[2]s WHERE %[1]s IS NULL AND %[3]s = 'subscribed'", quotedName(test.attribute), test.yes, c.State),
+		Plain: "the subscribers whom the source has already brought are not reached either",
+		Hint:  fmt.Sprintf("UPDATE contacts SET %[1]s = %[2]s WHERE %[1]s IS NULL AND %[3]s = 'subscribed'", quotedName(test.attribute), test.yes, c.State),
 	}}
 }
 

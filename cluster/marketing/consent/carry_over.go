@@ -184,9 +184,13 @@ func (r Record) RefusedElsewhere(ctx context.Context, name, audience string, bin
 func (c *carryOver) warning(whom string) diag.Warning {
 	source, target := phrase.WholeName(c.name), phrase.WholeName(c.target.definition.Name)
 	return diag.Warning{
-		Msg:  fmt.Sprintf("the channel %s would reach %s the channel %s refuses", target, whom, source),
-		Hint: fmt.Sprintf("if these opt-outs and bounces count for both, run: UNSUBSCRIBE REFUSALS OF CHANNEL %s FROM %s", source, target),
-	}
+		Msg:    fmt.Sprintf("the channel %s would reach %s the channel %s refuses", target, whom, source),
+		Plain:  fmt.Sprintf("the channel “%s” would reach %s the channel “%s” refuses", c.target.definition.Name, whom, c.name),
+		Reason: diag.RefusedElsewhere,
+	}.Advising("if these opt-outs and bounces count for both", diag.Advice{
+		Action:    "Carry these opt-outs over",
+		Statement: fmt.Sprintf("UNSUBSCRIBE REFUSALS OF CHANNEL %s FROM %s", source, target),
+	})
 }
 
 // countRefused returns for each of some sources how many reachable contacts of an audience its refusals would block.

@@ -33,10 +33,15 @@ func (r Record) HeldBack(ctx context.Context, channel, audience string, bindText
 	if err != nil || heldBack == 0 {
 		return nil, err
 	}
-	return &diag.Warning{
-		Msg:  fmt.Sprintf("the channel %s holds back %s because of another contact's false consent", name, phrase.Counted(heldBack, "subscriber")),
-		Hint: fmt.Sprintf("if a false consent concerns only its own contact, run: ALTER CHANNEL %s SET (consent_scope = 'contact')", name),
-	}, nil
+	subscribers := phrase.Counted(heldBack, "subscriber")
+	warning := diag.Warning{
+		Msg:   fmt.Sprintf("the channel %s holds back %s because of another contact's false consent", name, subscribers),
+		Plain: fmt.Sprintf("the channel “%s” holds back %s because another contact with the same address has said no", ch.Name, subscribers),
+	}
+	return new(warning.Advising("if a false consent concerns only its own contact", diag.Advice{
+		Action:    "From now on, count a no only for its own contact",
+		Statement: fmt.Sprintf("ALTER CHANNEL %s SET (consent_scope = 'contact')", name),
+	})), nil
 }
 
 // eachRecipient visits the contacts that meet a condition, with their addresses on a channel.

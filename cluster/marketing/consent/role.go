@@ -162,11 +162,14 @@ func (c *choiceEvents) countUnapplied(ctx context.Context, ch *schema.Segment, s
 	if err != nil || concerned == 0 {
 		return nil, err
 	}
-	return []diag.Warning{{
+	warning := diag.Warning{
 		Msg: fmt.Sprintf("the channel %s still reaches %s with a stored event of %s that has the role unsubscribed; only new events become refusals",
 			phrase.Name(ch.Name), phrase.Counted(concerned, "contact"), phrase.Name(c.event.Name)),
-		Hint: fmt.Sprintf("to unsubscribe them, run: UNSUBSCRIBE CONTACTS WHERE (%s) FROM %s AT %s", condition, channel, at),
-	}}, nil
+	}
+	return []diag.Warning{warning.Advising("to unsubscribe them", diag.Advice{
+		Action:    "Unsubscribe them",
+		Statement: fmt.Sprintf("UNSUBSCRIBE CONTACTS WHERE (%s) FROM %s AT %s", condition, channel, at),
+	})}, nil
 }
 
 // selectorFor returns the selector of the events that the role would make refusals for a channel.

@@ -144,7 +144,7 @@ test('an unsubscribe event counts without a place in the consent', async ({ page
   await screenshots(page, 'reachable');
 });
 
-test('labelling stored events as unsubscribes stops no mail, and offers the statement that would', async ({ page }) => {
+test('labelling stored events as unsubscribes stops no mail, and offers the button that does', async ({ page }) => {
   const client = await createBase(
     'consent',
     "UPSERT CONTACT 'a' SET email = 'a@mail.example', opt_in = TRUE",
@@ -159,7 +159,9 @@ test('labelling stored events as unsubscribes stops no mail, and offers the stat
   await expectAccessible(page);
   await screenshots(page, 'warnings');
   expect(await reachable()).toBe('1');
-  await client.query(await warnings.locator('code').innerText());
+  await expect(warnings).not.toContainText('UNSUBSCRIBE');
+  await button(warnings, 'Unsubscribe them').click();
+  await expect(warnings).toContainText('Done.');
   expect(await reachable()).toBe('0');
   // It would otherwise head pages that it has nothing to do with.
   await expect(button(page, 'Dismiss')).toBeVisible();

@@ -83,9 +83,12 @@ test('the review counts the subscribers whom another row holds back', async ({ p
     "UPSERT CONTACT 'ann' SET email = 'a@mail.example', ok = TRUE",
     "UPSERT CONTACT 'guest' SET email = 'a@mail.example', ok = FALSE",
   ];
-  await createBase(base, ...rows, `CREATE CHANNEL mail ADDRESS email CONSENT (ok) POST '${receiver.url}'`, sale);
+  const client = await createBase(base, ...rows, `CREATE CHANNEL mail ADDRESS email CONSENT (ok) POST '${receiver.url}'`, sale);
   await page.goto(`/#/campaigns/report/sale?base=${base}`);
   await button(page, 'Review and send…').click();
-  await expect(page.getByRole('dialog')).toContainText(/holds back 1 subscriber.*ALTER CHANNEL mail SET \(consent_scope = 'contact'\)/);
+  await expect(page.getByRole('dialog')).toContainText('holds back 1 subscriber because another contact with the same address has said no');
+  await expect(page.getByRole('dialog')).not.toContainText(/ALTER|consent_scope/);
   await screenshots(page, 'held-back');
+  await button(page.getByRole('dialog'), 'From now on, count a no only for its own contact').click();
+  await expectSoon(async () => (await client.query('SELECT id FROM contacts WHERE REACHABLE BY mail')).rows, [['ann']]);
 });

@@ -1,6 +1,6 @@
 import { Component, Suspense, useEffect, useMemo, useRef, type ReactNode } from 'react';
 import { AccessContext, accessOf, useAccess, useSchema, type Whoami } from '../api';
-import { Button, Card, Empty, Loading, Page, Plain, href, navigate, useRoute } from '../ui';
+import { AboutCode, Button, Card, Empty, Loading, Page, Plain, href, navigate, useRoute } from '../ui';
 import { ChangeWarnings } from './ChangeWarnings';
 import { Welcome } from './NewBase';
 import { pages, type PageEntry } from './pages';
@@ -70,7 +70,13 @@ function Start({ offered }: { offered: PageEntry[] }) {
 function CurrentPage({ page }: { page?: PageEntry }) {
   const access = useAccess();
   if (!page) return <Explanation page="Not found" title="The console has no such page" text="Choose one in the menu." />;
-  if (page.allowed(access)) return <page.Component />;
+  if (page.allowed(access)) {
+    return (
+      <AboutCode value={page.isCode === true}>
+        <page.Component />
+      </AboutCode>
+    );
+  }
   const text = `It needs the role ${page.needs}. An administrator can grant that.`;
   return <Explanation page={page.title} title="Your roles do not allow this page" text={text} />;
 }

@@ -3,13 +3,13 @@
 import { CircleAlert } from 'lucide-react';
 import { useState } from 'react';
 import { useRemote, type Problem } from '../api';
-import { Button, sentence, useText } from '../ui';
+import { Button, useText, useWording } from '../ui';
 import { checkTree, type Reading } from './check';
 import { useAllowed } from './fitting';
 import type * as draft from './model/draft';
 import { write } from './model/write';
 
-type Remark = Pick<Problem, 'message' | 'hint' | 'reason'> & { isError: boolean };
+type Remark = Pick<Problem, 'message' | 'hint' | 'plain' | 'reason'> & { isError: boolean };
 
 const keyOf = (row: draft.Row) => JSON.stringify(write(row).tree ?? null);
 
@@ -22,7 +22,7 @@ export function useRemarks(group: draft.Group, reading: Reading | undefined): (r
     for (const row of group.rows) {
       const { error, warnings } = await checkTree(client, write(row).tree, signal);
       const first = error?.problem ?? warnings[0];
-      if (first) found.set(keyOf(row), { message: first.message, hint: first.hint, reason: first.reason, isError: error !== undefined });
+      if (first) found.set(keyOf(row), { ...first, isError: error !== undefined });
     }
     return found;
   });
@@ -38,12 +38,13 @@ function mended(row: draft.Row, { reason }: Remark): draft.Row | undefined {
 export function RowRemark({ row, remark, onChange }: { row: draft.Row; remark: Remark; onChange: (row: draft.Row) => void }) {
   const t = useText();
   const showsText = useAllowed().part('text'); // hints speak of the text
+  const { message, hint } = useWording()(showsText ? { ...remark, plain: undefined } : remark);
   const better = mended(row, remark);
   return (
     <div className={remark.isError ? 'row-remark bad' : 'row-remark'} role="note">
       <CircleAlert />
       <span>
-        {t(sentence(remark.message))} {showsText && remark.hint && t(sentence(remark.hint))}
+        {message} {showsText && hint}
       </span>
       {better && <Button onPress={() => onChange(better)}>{t('Use its anniversary')}</Button>}
     </div>

@@ -1,7 +1,7 @@
 import { useRef, useState } from 'react';
 import { quoteName, quoteText, textOf, useQuery, useRemote, type Change, type Client, type Schema, type Warning } from '../api';
 import { Dialog, Loaded, Notice, Plain, Select, TextField, formatCount, formatNumber, useNames } from '../ui';
-import { CarryOver, carryOverIn } from './CarryOver';
+import { CarryOver, asksToCarryOver } from './CarryOver';
 import { ChangeDialog } from './ChangeDialog';
 import { channelNamed, loadChannels, type Channel } from './channels';
 import { agreeing, firstStore, hasNotRefused, needsNoConsent, ownAttributeOf } from './consent';
@@ -127,7 +127,7 @@ function Form({ stored, isFirst, consent, schema, channels, onClose }: Props & O
   const show = (dialogs: typeof remaining) => (dialogs.length > 0 ? setRemaining(dialogs) : onClose());
   const finish = () => show([...(getsSecret(draft, stored) ? ['secret' as const] : []), ...refusedElsewhere.current]);
   const takesWarning = (warning: Warning) => {
-    const isTaken = carryOverIn(warning) !== undefined;
+    const isTaken = asksToCarryOver(warning);
     if (isTaken) refusedElsewhere.current.push(warning);
     return isTaken;
   };

@@ -1,4 +1,4 @@
-import { useSyncExternalStore, type ReactNode } from 'react';
+import { createContext, useContext, useSyncExternalStore, type ReactNode } from 'react';
 
 const key = 'muster.code';
 const listeners = new Set<() => void>();
@@ -21,9 +21,13 @@ export function setShowCode(isShown: boolean): void {
   for (const changed of listeners) changed();
 }
 
+/** Within it code is shown whatever the switch says, as on a page where the user writes statements. */
+export const AboutCode = createContext(false);
+
 /** Says whether the user wants to see statements, conditions as text and the language's names of types. It is off at first. */
 export function useShowCode(): boolean {
-  return useSyncExternalStore(subscribe, () => shown);
+  const isAboutCode = useContext(AboutCode);
+  return useSyncExternalStore(subscribe, () => shown) || isAboutCode;
 }
 
 /** Its children are there only while code is shown. */

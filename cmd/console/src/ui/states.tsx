@@ -1,7 +1,8 @@
 import type { LucideIcon } from 'lucide-react';
-import type { ReactNode } from 'react';
-import type { Remote, RequestError, Warning } from '../api';
+import { useState, type ReactNode } from 'react';
+import { useChange, type Problem, type Remote, type RequestError, type Schemas, type Warning } from '../api';
 import { Button } from './Button';
+import { CodeOnly, useShowCode } from './code';
 import { sentence, visible } from './format';
 import { Words, useText } from './texts';
 
@@ -15,37 +16,67 @@ export function Notice({ tone = 'neutral', children }: { tone?: Tone; children: 
   );
 }
 
+/** An error or a warning. */
+export type Said = Pick<Problem, 'message' | 'hint' | 'plain' | 'advice'>;
+
+/** Returns a function that words an error or a warning as sentences. While code is hidden, they have no statement and no option. */
+export function useWording(): (said: Said) => { message: string; hint: string } {
+  const [t, showCode] = [useText(), useShowCode()];
+  return (said) => {
+    const { message, hint } = showCode ? said : (said.plain ?? said);
+    return { message: t(sentence(message)), hint: hint && !said.advice ? t(sentence(hint)) : '' };
+  };
+}
+
+/** The button that follows the server's advice. */
+function Advice({ advice: { action, statement }, onDone }: { advice: Schemas['DiagAdvice']; onDone?: () => void }) {
+  const [isDone, setDone] = useState(false);
+  const change = useChange({ statement, settle: 'repeat' }, () => {
+    setDone(true);
+    onDone?.();
+  });
+  if (isDone) return <strong className="stack advice">Done.</strong>;
+  return (
+    <div className="stack advice">
+      <CodeOnly>
+        <code className="wrap">{visible(statement)}</code>
+      </CodeOnly>
+      <Button isPending={change.pending} onPress={() => change.run()}>
+        {visible(action)}
+      </Button>
+      {change.error && <ErrorNote error={change.error} />}
+    </div>
+  );
+}
+
 /** What the server remarks on answers, such as that small groups are left out. Each is said once. */
 export function Warnings({ warnings }: { warnings: Warning[] }) {
-  const distinct = new Map(warnings.map((warning) => [`${warning.message} ${warning.hint}`, warning]));
-  return [...distinct].map(([key, { message, hint = '' }]) => {
-    // A statement is there to be copied, so it gets no full stop.
-    const [, advice, statement] = /^(.*? run:) (.*)$/s.exec(hint) ?? [];
-    return (
-      <Notice key={key} tone="warning">
-        {advice && statement ? (
-          <span>
-            {sentence(message)} {sentence(advice).slice(0, -1)} <code>{visible(statement)}</code>
-          </span>
-        ) : (
-          [message, hint].filter(Boolean).map(sentence).join(' ')
-        )}
-      </Notice>
-    );
-  });
+  const word = useWording();
+  const distinct = new Map(warnings.map((warning) => [Object.values(word(warning)).join(' ').trim(), warning.advice]));
+  return [...distinct].map(([text, advice]) => (
+    <Notice key={text} tone="warning">
+      <div>
+        {text}
+        {advice && <Advice advice={advice} />}
+      </div>
+    </Notice>
+  ));
 }
 
 /** Says why a request failed and what to do. A missing role is no fault, and looks calmer. */
 export function ErrorNote({ error, onRetry }: { error: RequestError; onRetry?: () => void }) {
   const t = useText();
+  const { message, hint } = useWording()(error.problem);
+  const { advice } = error.problem;
   const refused = error.code === 'FORBIDDEN';
   const mayPass = ['UNREACHABLE', 'UNAVAILABLE', 'RATE_LIMITED', 'CANCELED'].includes(error.code);
   return (
     <Notice tone={refused ? 'neutral' : 'bad'}>
       <div>
         {refused && <strong>{t('Your roles do not allow this.')} </strong>}
-        {t(sentence(error.message))}
-        {error.problem.hint && <div className="hint">{t(sentence(error.problem.hint))}</div>}
+        {message}
+        {hint && <div className="hint">{hint}</div>}
+        {advice && <Advice key={advice.statement} advice={advice} onDone={onRetry} />}
       </div>
       {mayPass && onRetry && <Button onPress={onRetry}>{t('Try again')}</Button>}
     </Notice>

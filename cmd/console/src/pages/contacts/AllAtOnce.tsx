@@ -49,7 +49,8 @@ async function deleteContacts(client: Client, ids: string[]): Promise<void> {
     } catch (thrown) {
       const { problem } = asRequestError(thrown);
       const done = `${formatNumber(from)} of the ${formatCount(ids.length, 'contact')} are deleted, and then it stopped`;
-      throw from === 0 ? thrown : new RequestError({ ...problem, message: `${done}: ${problem.message}` });
+      const afterDone = <T extends { message: string }>(said: T): T => ({ ...said, message: `${done}: ${said.message}` });
+      throw from === 0 ? thrown : new RequestError({ ...afterDone(problem), plain: problem.plain && afterDone(problem.plain) });
     }
   }
 }
