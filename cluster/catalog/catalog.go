@@ -331,6 +331,9 @@ func (c *Catalog) read(cmd *command.Command) (*Command, error) {
 	if err := dec.Decode(in); err != nil {
 		return nil, fmt.Errorf("a command of the catalog: %w", err)
 	}
+	if err := in.Table.takeRows(cmd.Payload[dec.InputOffset():]); err != nil {
+		return nil, err
+	}
 	switch {
 	case in.Version > commandVersion:
 		return nil, fmt.Errorf("version %d of the catalog's commands, this program knows up to %d", in.Version, commandVersion)

@@ -1,7 +1,9 @@
 package catalog
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -19,6 +21,31 @@ type TableChange struct {
 	Table   *schema.Table  `json:"table,omitempty"`   // OpPutTable: as it is to be
 	ID      schema.TableID `json:"id,omitempty"`      // of the others
 	Rows    []byte         `json:"rows,omitempty"`    // OpChangeRows: the bytes of a tables.Change
+	// RowsFollow is the length of Rows if they stand after the command's line of JSON instead of in it.
+	RowsFollow int `json:"rows_follow,omitempty"`
+}
+
+// EncodeFor is Encode for a cluster of some version. From VersionOfSafeDefaults on, the rows of a table are not encoded as text.
+func (c *Command) EncodeFor(clusterVersion uint64) []byte {
+	if clusterVersion < VersionOfSafeDefaults || c.Table == nil || len(c.Table.Rows) == 0 {
+		return c.Encode()
+	}
+	head, change := *c, *c.Table
+	change.Rows, change.RowsFollow = nil, len(c.Table.Rows)
+	head.Table = &change
+	return slices.Concat(head.Encode(), c.Table.Rows)
+}
+
+// takeRows sets Rows if they follow the JSON. rest is the command from the line break on. t may be nil.
+func (t *TableChange) takeRows(rest []byte) error {
+	if t == nil || t.RowsFollow == 0 {
+		return nil
+	}
+	if t.RowsFollow != len(rest)-1 {
+		return fmt.Errorf("a command of the catalog announces %d bytes of rows, and has %d", t.RowsFollow, len(rest)-1)
+	}
+	t.Rows, t.RowsFollow = bytes.Clone(rest[1:]), 0 // the protection log may keep them
+	return nil
 }
 
 // Tables are the rows of a base's look-ups and lists at one moment.

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/musterdb/muster/cluster/catalog/tables"
+	"github.com/musterdb/muster/cluster/replica/command"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -49,6 +51,23 @@ func city(t *testing.T, c *Catalog, id schema.TableID, key string) string {
 		t.Fatalf("there is no look-up %d", id)
 	}
 	return l.Value(key, 0).S
+}
+
+func TestRowsFollowTheirCommandOnlyOnceAllNodesReadThat(t *testing.T) {
+	c := segmentCatalog(t)
+	ch := tables.Change{Rows: []tables.Row{{Key: "s1\n}"}}}
+	cmd := &Command{Op: OpChangeRows, Base: 1, Table: &TableChange{ID: 1, Rows: ch.Encode()}}
+	if !bytes.Equal(cmd.EncodeFor(VersionOfSafeDefaults-1), cmd.Encode()) {
+		t.Error("the previous release gets other bytes")
+	}
+	payload := cmd.EncodeFor(VersionOfSafeDefaults)
+	read, err := c.read(&command.Command{Kind: KindCatalog, Payload: payload})
+	if err != nil || !reflect.DeepEqual(read.Table, cmd.Table) || !bytes.HasSuffix(payload, cmd.Table.Rows) {
+		t.Fatalf("%q is read as %+v: %v", payload, read, err)
+	}
+	if _, err := c.read(&command.Command{Kind: KindCatalog, Payload: payload[:len(payload)-1]}); err == nil {
+		t.Error("rows that are cut off are read")
+	}
 }
 
 func TestTables(t *testing.T) {

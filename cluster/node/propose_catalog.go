@@ -68,7 +68,7 @@ func (n *Node) catalogProposal(cmd *catalogCommand) (replica.Proposal, error) {
 	if err := n.needVersion(cmd.NeedsVersion()); err != nil {
 		return replica.Proposal{}, err
 	}
-	payload := cmd.Encode()
+	payload := cmd.EncodeFor(n.cat.ClusterVersion())
 	switch {
 	case len(payload) <= command.MaxPayload:
 		return replica.Proposal{Kind: kindCatalog, Payload: payload, Critical: n.frees(cmd)}, nil

@@ -3,7 +3,6 @@ package node
 import (
 	"cmp"
 	"context"
-	"encoding/base64"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -156,7 +155,7 @@ func (ls *liveSegments) admitRows(req liveRows) error {
 	}
 	entry, _ := ls.bases.LoadOrStore(req.Base, &liveBase{})
 	pending := &entry.(*liveBase).pendingRows
-	bytes := int64(base64.StdEncoding.DecodedLen(len(req.Command.Payload)))
+	bytes := int64(len(req.Command.Payload))
 	if err := ls.node.member.CheckFanOut(groupsOfBase(sch), pending.Load()+bytes); err != nil {
 		return err
 	}
