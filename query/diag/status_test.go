@@ -44,7 +44,7 @@ func TestStatuses(t *testing.T) {
 				if slices.Contains([]Reason{Recovering, NotOnePlan, StaleVersion, NoContact, NoTime, BelowMinimum}, Reason(text)) {
 					break // PostgreSQL's state for these is that of their code
 				}
-				if Reason(text) == ConsentApart || Reason(text) == ConsentToCopy {
+				if slices.Contains([]Reason{ConsentApart, ConsentToCopy, RefusedElsewhere}, Reason(text)) {
 					break // a warning has no status
 				}
 				s, ok := reasons[Reason(text)]
