@@ -18,8 +18,8 @@ type OrderedResolver interface {
 	OrderedTotal(t plan.OrderedTotal) plan.Expr
 }
 
-// orderedAggregate binds an aggregate that sorts its input, such as string_agg. Shards cannot compute these, so it needs a
-// Relation.
+// orderedAggregate binds an aggregate that sorts its input, such as string_agg. Shards can compute only the percentiles, so
+// any other needs a Relation.
 func (b *binder) orderedAggregate(x *ast.Call) (plan.Expr, error) {
 	g := b.scope.group
 	if g == nil || g.eventGroup != nil || g.ungrouped {
@@ -50,7 +50,8 @@ func (b *binder) orderedAggregate(x *ast.Call) (plan.Expr, error) {
 		return nil, err
 	}
 	rows, ok := b.relation.(OrderedResolver)
-	if !ok {
+	isQuantile := (t.Fn == plan.PercentileCont || t.Fn == plan.PercentileDisc) && b.hasQuantiles()
+	if !ok && !isQuantile {
 		return nil, diag.New(diag.NotYet, x.At, "%s is computed from all rows on one node, which only a SELECT can do", x.Fn.Name).
 			WithHint("ask it in a SELECT; the shards compute p1 to p99").Because(diag.NotOnePlan)
 	}
@@ -66,8 +67,14 @@ func (b *binder) orderedAggregate(x *ast.Call) (plan.Expr, error) {
 		t.Argument = nullUnless(b.scope.filter, t.Argument)
 	}
 	picksKey := b.keys.has(t.X) && t.Fn != plan.StringAgg
-	t.X = nullUnless(b.scope.filter, t.X)
-	result := b.typed(rows.OrderedTotal(t), own)
+	var result plan.Expr
+	if isQuantile {
+		result = b.quantile(t.X, t.Quantile())
+	} else {
+		t.X = nullUnless(b.scope.filter, t.X)
+		result = rows.OrderedTotal(t)
+	}
+	result = b.typed(result, own)
 	if picksKey {
 		b.keys.add(result)
 	}

@@ -209,8 +209,12 @@ func (b *binder) rowAggregate(x *ast.Aggregate) (plan.Expr, error) {
 	if filter != nil && t.Fn == plan.TotalCount {
 		t.X = counted(t.X)
 	}
-	t.X = nullUnless(filter, t.X)
-	return b.typedAggregate(b.addAggregate(t), typeRule(x.Fn.Name, x.At, arg), x.Distinct, written), nil
+	result := b.medianOfNegated(t)
+	if result == nil {
+		t.X = nullUnless(filter, t.X)
+		result = b.addAggregate(t)
+	}
+	return b.typedAggregate(result, typeRule(x.Fn.Name, x.At, arg), x.Distinct, written), nil
 }
 
 // callAsAggregate converts stddev_pop(x), p95(x) and the like, which are parsed as calls, to aggregates.
@@ -224,7 +228,7 @@ func callAsAggregate(x *ast.Call) (*ast.Aggregate, bool) {
 // addAggregate registers an aggregate unless an equal one exists, and returns a reference to it.
 func (b *binder) addAggregate(t plan.Total) plan.Expr {
 	g := b.scope.group
-	key := fmt.Sprint(t.Fn, " ", t.Percent, " ")
+	key := fmt.Sprint(t.Fn, " ", t.Percent, " ", t.Quantile, " ")
 	if t.X != nil {
 		key += plan.String(t.X)
 	}

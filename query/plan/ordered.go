@@ -45,3 +45,9 @@ func (t *OrderedTotal) Exprs() []Expr {
 	}
 	return exprs
 }
+
+// Quantile returns the place of a PercentileCont or a PercentileDisc.
+func (t *OrderedTotal) Quantile() Quantile {
+	fraction, _ := AsConst(t.Argument)
+	return Quantile{Fraction: fraction.Value.F, Desc: t.Order[0].Desc, Interpolates: t.Fn == PercentileCont}
+}

@@ -351,8 +351,12 @@ const (
 	TotalAvg                     // a Quotient, or FLOAT; null over nothing
 	TotalMin                     // any type with an order; null over nothing
 	TotalMax
-	TotalMedian // nearest rank by Total.Percent, ascending; any type with an order; null over nothing
+	TotalMedian   // nearest rank by Total.Percent, ascending; any type with an order; null over nothing
+	TotalQuantile // the value at Total.Quantile; like TotalMedian otherwise
 )
+
+// KeepsValues says whether the state of an aggregate counts each different value.
+func (fn TotalFn) KeepsValues() bool { return fn == TotalMedian || fn == TotalQuantile }
 
 // Total is one aggregate over the rows of a group.
 type Total struct {
@@ -364,6 +368,15 @@ type Total struct {
 	Percent uint8
 	// MayRound says that a sum or an average of quotients follows rule 4.9. Otherwise its state grows with their denominators.
 	MayRound bool
+	Quantile Quantile // of TotalQuantile
+}
+
+// Quantile is a place among sorted values, as percentile_cont and percentile_disc define it.
+type Quantile struct {
+	Fraction float64 // from 0 to 1
+	Desc     bool
+	// Interpolates says that the place may lie between two values, which are numbers or durations. A result of numbers is then a FLOAT.
+	Interpolates bool
 }
 
 // GroupRef is the value of the grouping key Query.Group[Index] for the current group. Items and Having of a grouped query use it
@@ -435,7 +448,13 @@ type Query struct {
 	MaxBytes int64
 	// Input, if set, produces the rows or groups. Items, Group and Totals then only give their types.
 	Input Input
+	// InAnyOrder says that nobody sees the order of the groups, so they are not sorted. The query has no limit then.
+	InAnyOrder bool
 }
+
+// SortsGroupsFirst says whether all groups that satisfy Having are sorted before anything else is done with them. Otherwise nobody sees
+// their order, or only that of the few which pass Qualify.
+func (q *Query) SortsGroupsFirst() bool { return !q.InAnyOrder && q.Qualify == nil }
 
 // Input is a tree of operators that the shards run (relational.Subtree).
 type Input interface {

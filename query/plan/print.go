@@ -62,7 +62,7 @@ func (q *Query) String() string {
 	return p.String()
 }
 
-var totalText = [...]string{"count", "count", "distinct", "sum", "avg", "min", "max", "median"}
+var totalText = [...]string{"count", "count", "distinct", "sum", "avg", "min", "max", "median", "quantile"}
 
 func (p *printer) groups(q *Query) {
 	for i, g := range q.Group {
@@ -70,6 +70,9 @@ func (p *printer) groups(q *Query) {
 	}
 	for i, t := range q.Totals {
 		fmt.Fprintf(p, "total%d: %s = %s", i, t.T, totalText[t.Fn])
+		if t.Fn == TotalQuantile {
+			fmt.Fprintf(p, "%+v", t.Quantile)
+		}
 		if t.X != nil {
 			p.WriteByte(' ')
 			p.expr(t.X)

@@ -227,7 +227,7 @@ func (d *distributor) joinSubqueries(outer *Operator, x plan.Expr) plan.Expr {
 			return nil
 		}
 		if sub := d.joinable(*outer, x); sub != nil && sub.Kind != InSubquery {
-			if joined, value := d.joinValue(*outer, sub); value != nil && value.Type() == x.Type() {
+			if joined, value := d.joinValue(*outer, sub); value != nil && standsFor(value, x.Type()) {
 				*outer = joined
 				values[sub] = value
 			}

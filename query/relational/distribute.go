@@ -41,6 +41,8 @@ func (p *Plan) Place(runner Runner) error {
 	}
 	d := newDistributor(p, runner)
 	d.isPlacing = true
+	d.unseen = map[*Scan]bool{}
+	d.findUnseenOrders(p.unplaced[&p.Root], true)
 	d.placeRoot(&p.Root, true)
 	return d.failed
 }
@@ -58,6 +60,7 @@ type distributor struct {
 	byContact    *partitioner
 	broadcasts   map[*Index]*Broadcast
 	shares       map[*Broadcast]float64 // see Runner.ComputeBroadcast
+	unseen       map[*Scan]bool         // see findUnseenOrders
 }
 
 func newDistributor(p *Plan, runner Runner) *distributor {
@@ -142,6 +145,13 @@ func (d *distributor) placeOnce(op Operator, ordered bool) Operator {
 		d.placeRoot(&sub.Input, false)
 	}
 	switch op := op.(type) {
+	case *Scan:
+		if d.mayLeaveUnsorted(op) {
+			unsorted := *op
+			unsorted.Query = new(*op.Query)
+			unsorted.Query.InAnyOrder = true
+			return &unsorted
+		}
 	case *CTEScan:
 		d.placeRoot(&op.CTE.Input, d.sharedSelectOf(op).ordered)
 	case *Index:

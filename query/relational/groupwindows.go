@@ -2,12 +2,14 @@ package relational
 
 import (
 	"context"
+	"slices"
 
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/plan"
 )
 
-// MergedGroups is the groups that the shards have made for a plan and that satisfy its HAVING, in the order of their terms.
+// MergedGroups is the groups that the shards have made for a plan and that satisfy its HAVING. They are in the order of their terms
+// if the plan SortsGroupsFirst.
 type MergedGroups struct {
 	Groups *Aggregate // without an input: it only names the columns of the terms and the results
 }
@@ -28,12 +30,30 @@ func PlanWindows(q *plan.Query) *Plan {
 	u.op = &MergedGroups{u.groups}
 	u.addWindowsOf(q)
 	order := u.addItems(piece, u.resolve)
+	if !q.SortsGroupsFirst() {
+		order = u.breakTiesByTerms(order, !q.InAnyOrder)
+	}
 	// Even without keys a Sort reads all rows. So what fails for a group beyond the limit fails the statement, as in any grouped plan.
 	if len(order) > 0 || q.Limit >= 0 {
 		u.op = &Sort{Input: u.op, Keys: order, Limit: q.Limit}
 	}
 	p.Root = u.op
 	return p.Plan
+}
+
+// breakTiesByTerms makes up for groups that are not sorted, in the windows and in the order of the answer, which it returns.
+func (u *unfolder) breakTiesByTerms(order []plan.OverOrder, showsOrder bool) []plan.OverOrder {
+	var terms []plan.OverOrder
+	for _, term := range u.groups.Terms {
+		terms = append(terms, plan.OverOrder{X: u.ref(term.Column)})
+	}
+	if u.window != nil && slices.ContainsFunc(u.window.Functions, tellsPeersApart) {
+		u.window.Ties = terms
+	}
+	if !showsOrder {
+		return nil
+	}
+	return withTies(order, terms)
 }
 
 // plannerOf returns a planner whose Answer is that of one piece.

@@ -178,7 +178,7 @@ func asColumn(value plan.Expr, t plan.Type) plan.Expr {
 		return Constant(value.Value, value.T)
 	}
 	switch {
-	case value.Type() == t, t.IsFraction() && typing.Aggregated(value.Type()) == t:
+	case standsFor(value, t):
 		return value
 	case t.IsFraction():
 		return converted(value, t)
@@ -186,4 +186,9 @@ func asColumn(value plan.Expr, t plan.Type) plan.Expr {
 		return typing.Rounded(value)
 	}
 	return nil
+}
+
+// standsFor says whether a column of a type holds the values of an expression as they are.
+func standsFor(value plan.Expr, t plan.Type) bool {
+	return value.Type() == t || t.IsFraction() && typing.Aggregated(value.Type()) == t
 }

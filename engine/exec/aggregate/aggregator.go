@@ -64,7 +64,7 @@ func newAggregator(t *plan.Total) aggregator {
 			return &quotientSum{avg: t.Fn == plan.TotalAvg}
 		}
 		return &sum{avg: t.Fn == plan.TotalAvg, inputType: t.X.Type(), resultType: t.T}
-	case plan.TotalMedian:
+	case plan.TotalMedian, plan.TotalQuantile:
 		return newPercentile(t)
 	case plan.TotalMin:
 		return newMinMax(t, -1)

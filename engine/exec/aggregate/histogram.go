@@ -28,7 +28,7 @@ const (
 	histogramHeaderBytes = 2 * 72 // an empty histogram, doubled because slices are copied as they grow
 	carryBytes           = 48     // an entry of the map
 	minOutliersToWiden   = 1024   // fewer outliers do not justify a window
-	maxSelectBySort      = 64     // selection sorts this many values or fewer
+	fewToSelect          = 64     // selection compares this many values or fewer, instead of counting their digits
 	countersPerOutlier   = 16     // the counters that the window may gain for each outlier that it absorbs
 	maxSideBits          = 20     // a window reaches at most 2^20 from its centre
 )
@@ -189,6 +189,10 @@ func (p *histogram) merge(o *histogram) bool {
 			p.carry(w, n)
 		}
 	}
+	if p.counts == nil && len(p.outliers)+len(o.outliers) < minOutliersToWiden {
+		p.outliers = append(p.outliers, o.outliers...)
+		o.outliers = nil
+	}
 	for _, w := range o.outliers {
 		p.add(w)
 	}
@@ -196,10 +200,11 @@ func (p *histogram) merge(o *histogram) bool {
 	return true
 }
 
-// percentile returns the nearest-rank percentile. The histogram must not be empty.
-func (p *histogram) percentile(percent uint8) int64 {
-	counted := uint64(0)
-	below := uint64(0)
+// parts returns how many values lie below the window, and how many in it.
+func (p *histogram) parts() (below, counted uint64) {
+	if p.counts == nil {
+		return 0, 0
+	}
 	for _, n := range p.counts {
 		counted += uint64(n)
 	}
@@ -211,9 +216,12 @@ func (p *histogram) percentile(percent uint8) int64 {
 			below++
 		}
 	}
+	return below, counted
+}
 
+// at returns the value with a rank, from 1, given the results of parts.
+func (p *histogram) at(rank, below, counted uint64) int64 {
 	// In sorted order the low outliers come first, then the window, then the high outliers.
-	rank := nearestRank(counted+uint64(len(p.outliers)), percent)
 	switch {
 	case rank <= below:
 		return radixSelect(p.outliers, int(rank-1))
@@ -242,7 +250,7 @@ func (p *histogram) countedAt(rank uint64) int64 {
 // radixSelect returns the value at index k in sorted order, and reorders words. Each round counts the values in 256 buckets
 // and keeps only the bucket that contains index k.
 func radixSelect(words []int64, k int) int64 {
-	for len(words) > maxSelectBySort {
+	for len(words) > fewToSelect {
 		lo, hi := kernel.Bounds(words)
 		if lo == hi {
 			return lo
@@ -265,8 +273,35 @@ func radixSelect(words []int64, k int) int64 {
 		}
 		words = words[:n]
 	}
-	slices.Sort(words)
-	return words[k]
+	return selectAmongFew(words, k)
+}
+
+// selectAmongFew is quickselect. It takes no branch on a comparison, which could not be predicted.
+func selectAmongFew(words []int64, k int) int64 {
+	for len(words) > 1 {
+		first, middle, last := words[0], words[len(words)/2], words[len(words)-1]
+		pivot := max(min(first, middle), min(max(first, middle), last))
+		less := moveToFront(words, func(w int64) bool { return w < pivot })
+		if k < less {
+			words = words[:less]
+			continue
+		}
+		upTo := less + moveToFront(words[less:], func(w int64) bool { return w == pivot })
+		if k < upTo {
+			return pivot
+		}
+		words, k = words[upTo:], k-upTo
+	}
+	return words[0]
+}
+
+// moveToFront moves the words that satisfy a condition before the others, and returns how many they are.
+func moveToFront(words []int64, satisfies func(int64) bool) (n int) {
+	for i, w := range words {
+		words[i], words[n] = words[n], w
+		n += int(kernel.Bit(satisfies(w)))
+	}
+	return n
 }
 
 // sorted returns the distinct values in ascending order, with their counts.

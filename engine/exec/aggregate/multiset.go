@@ -199,9 +199,9 @@ func nearestRank(n uint64, percent uint8) uint64 {
 	return rank
 }
 
-// percentile returns the nearest-rank percentile. The multiset must be sorted.
-func (b *multiset) percentile(percent uint8) int64 {
-	left := nearestRank(sumCounts(b.entries), percent)
+// at returns the value with a rank, from 1. The multiset must be sorted.
+func (b *multiset) at(rank uint64) int64 {
+	left := rank
 	for i := range b.entries {
 		if left <= b.entries[i].count {
 			return b.entries[i].value

@@ -18,8 +18,8 @@ import (
 // their distributions.
 type percentile struct {
 	*distributions
-	percent     uint8 // 0 means the standard deviation
-	sharesInput bool  // an earlier aggregate adds the values
+	total       *plan.Total
+	sharesInput bool // an earlier aggregate adds the values
 
 	sending int32 // the slot that is being serialised
 	sent    int   // how many of its values are done
@@ -39,11 +39,12 @@ type distributions struct {
 
 	histograms     []histogram // by slot: words added in bulk and not yet moved to the multiset
 	histogramBytes int64
+	log            firstWords
 }
 
 func newPercentile(t *plan.Total) *percentile {
 	inputType := t.X.Type()
-	return &percentile{percent: t.Percent, distributions: &distributions{inputType: inputType, isWordType: isWordType(inputType) || inputType.Kind == schema.KindFloat}}
+	return &percentile{total: t, distributions: &distributions{inputType: inputType, isWordType: isWordType(inputType) || inputType.Kind == schema.KindFloat}}
 }
 
 func (m *percentile) bytesPerSlot() int64 {
@@ -118,22 +119,37 @@ func (m *percentile) result(slot int32) (scalar.Value, error) {
 	b := &m.multisets[slot]
 	wide := m.wide[slot]
 
+	isDeviation := m.total.Fn == plan.TotalMedian && m.total.Percent == 0
+
 	// If the histogram has all of the slot's values, it answers without sorting.
 	p := m.histogram(slot)
-	if p != nil && m.percent > 0 && len(b.entries) == 0 && wide == nil {
-		return m.fromWord(p.percentile(m.percent)), nil
+	if p != nil && !isDeviation && len(b.entries) == 0 && wide == nil {
+		below, counted := p.parts()
+		return m.pick(counted+uint64(len(p.outliers)), func(rank uint64) scalar.Value { return m.fromWord(p.at(rank, below, counted)) }), nil
 	}
 	m.flushHistogram(slot)
 	switch {
 	case len(b.entries) == 0 && wide == nil:
 		return scalar.Value{}, nil
-	case m.percent == 0:
+	case isDeviation:
 		return m.stddev(b, wide)
 	case m.isWordType && wide == nil:
 		b.sort(&m.scratch)
-		return m.fromWord(b.percentile(m.percent)), nil
+		return m.pick(sumCounts(b.entries), func(rank uint64) scalar.Value { return m.fromWord(b.at(rank)) }), nil
 	}
-	return m.quickselect(m.valuesOf(b, wide)), nil
+	all, n := m.valuesOf(b, wide), uint64(0)
+	for i := range all {
+		n += all[i].count
+	}
+	return m.pick(n, func(rank uint64) scalar.Value { return m.quickselect(all, rank) }), nil
+}
+
+// pick returns the result of n > 0 values, given the one with each rank, from 1.
+func (m *percentile) pick(n uint64, valueAt func(rank uint64) scalar.Value) scalar.Value {
+	if m.total.Fn == plan.TotalQuantile {
+		return QuantileOf(m.total.Quantile, n, valueAt)
+	}
+	return valueAt(nearestRank(n, m.total.Percent))
 }
 
 // fromWord is the inverse of toWord.
@@ -165,13 +181,8 @@ func (m *percentile) valuesOf(b, wide *multiset) []countedValue {
 	return all
 }
 
-// quickselect returns the nearest-rank percentile without sorting all values.
-func (m *percentile) quickselect(all []countedValue) scalar.Value {
-	rank := uint64(0)
-	for i := range all {
-		rank += all[i].count
-	}
-	rank = nearestRank(rank, m.percent)
+// quickselect returns the value with a rank, from 1, without sorting all values.
+func (m *percentile) quickselect(all []countedValue, rank uint64) scalar.Value {
 	for seed := uint64(1); len(all) > 0; {
 		seed = seed*6364136223846793005 + 1442695040888963407 // pseudo-random pivots avoid quadratic time on ordered input
 		pivot := all[seed>>33%uint64(len(all))]

@@ -43,7 +43,7 @@ func TestBag(t *testing.T) {
 			}
 			b.sort(&scratch)
 			slices.Sort(all)
-			if got, want := b.percentile(50), all[(len(all)-1)/2]; got != want {
+			if got, want := b.at(nearestRank(uint64(len(all)), 50)), all[(len(all)-1)/2]; got != want {
 				t.Fatalf("the middle of %d of %d is %d, want %d", n, different, got, want)
 			}
 			if got, want := len(b.entries), len(slices.Compact(all)); got != want {

@@ -39,6 +39,18 @@ func (t *Table) ValueText(term int, slot int32) ([]byte, bool) {
 	return v.texts().text(ordinal), ordinal != v.null
 }
 
+// Values returns a number above each ordinal of a term.
+func (t *Table) Values(term int) int { return t.terms[term].len() }
+
+// Ordinals sets ordinals[i] to that of a term's value in slots[i]. It returns the ordinal of null, or −1.
+func (t *Table) Ordinals(term int, slots, ordinals []int32) (null int32) {
+	t.ordinalsAt(term, slots, ordinals)
+	return t.terms[term].null
+}
+
+// TextOf returns the value of a term of TEXT that has an ordinal. It is read only.
+func (t *Table) TextOf(term int, ordinal int32) []byte { return t.terms[term].texts().text(ordinal) }
+
 // ValueTexts sets texts[i] to the value of a term of TEXT in slots[i], or to nil for null. It is ValueText for many slots, whose cache
 // misses overlap.
 func (t *Table) ValueTexts(term int, slots []int32, texts [][]byte) {

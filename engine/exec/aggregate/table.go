@@ -318,7 +318,7 @@ func (t *Table) checkAggregateBudget(i int) error {
 	case plan.TotalDistinct:
 		return diag.New(diag.Limit, diag.Span{}, message, "count(DISTINCT …)", t.budget>>20).
 			WithHint("narrow the condition, or count something with fewer values")
-	case plan.TotalMedian:
+	case plan.TotalMedian, plan.TotalQuantile:
 		return diag.New(diag.Limit, diag.Span{}, message, "median(…)", t.budget>>20).
 			WithHint("narrow the condition, or round the values, as in median(round(ltv)); POPULATION(median, ltv) of all contacts needs no such memory")
 	}

@@ -32,7 +32,7 @@ type finisher struct {
 func newFinisher(ctx context.Context, q *plan.Query, t *aggregate.Table, env scalar.Env, budget int64, account reserve.Account) (*finisher, error) {
 	// Window functions see all groups that satisfy HAVING. What follows them is left to Windows.
 	if q.HasWindows() {
-		q = &plan.Query{Grouped: true, Group: q.Group, Totals: q.Totals, Having: q.Having, Limit: -1}
+		q = &plan.Query{Grouped: true, Group: q.Group, Totals: q.Totals, Having: q.Having, Limit: -1, InAnyOrder: !q.SortsGroupsFirst()}
 	}
 	f := &finisher{ctx: ctx, query: q, budget: budget, row: GroupRow{Table: t}, items: make([]groupColumn, len(q.Items))}
 	f.vectors = groupVectors{ctx: ctx, table: t}

@@ -45,8 +45,10 @@ func (f *finisher) sortedSlots() ([]int32, error) {
 	if f.query.Limit >= 0 {
 		s.limit = int(min(f.query.Limit, math.MaxInt32))
 	}
-	if err := s.findColumns(); err != nil {
-		return nil, err
+	if !f.query.InAnyOrder {
+		if err := s.findColumns(); err != nil {
+			return nil, err
+		}
 	}
 	if s.limit >= f.row.Table.Len() && f.having == nil {
 		if err := f.hold(4 * int64(f.row.Table.Len())); err != nil {
@@ -153,6 +155,9 @@ func (c *sortColumn) rank(word int64) int64 {
 
 // sort puts the slots in order, and drops those beyond the limit.
 func (s *groupSorter) sort() (err error) {
+	if s.query.InAnyOrder {
+		return nil
+	}
 	if err := s.hold(s.sortBytes()); err != nil {
 		return err
 	}

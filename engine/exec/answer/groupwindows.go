@@ -16,7 +16,7 @@ import (
 type Groups struct {
 	Query   *plan.Query
 	Table   *aggregate.Table
-	Slots   []int32         // those that satisfy HAVING, in the order of their terms
+	Slots   []int32         // those that satisfy HAVING; in the order of their terms if the query SortsGroupsFirst
 	Overall []*scalar.Value // see GroupMerger.Know
 	Budget  int64
 	Account reserve.Account // may be nil

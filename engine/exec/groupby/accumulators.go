@@ -62,7 +62,7 @@ func (d *denseGrouper) newAccumulator(f *aggregateInput) accumulator {
 		return &minMaxAccumulator{wordAccumulator: acc, sign: -1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
 	case plan.TotalMax:
 		return &minMaxAccumulator{wordAccumulator: acc, sign: 1, n: make([]uint64, d.codes), best: make([]int64, d.codes)}
-	case plan.TotalMedian:
+	case plan.TotalMedian, plan.TotalQuantile:
 		return &percentileAccumulator{wordAccumulator: acc, n: make([]uint64, d.codes)}
 	}
 	return &fallback

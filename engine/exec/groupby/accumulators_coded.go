@@ -19,7 +19,7 @@ import (
 // values is faster.
 func (c compiler) aggregateEncoder(t *plan.Total) *encoder {
 	switch t.Fn {
-	case plan.TotalDistinct, plan.TotalMin, plan.TotalMax, plan.TotalMedian:
+	case plan.TotalDistinct, plan.TotalMin, plan.TotalMax, plan.TotalMedian, plan.TotalQuantile:
 		col, ok := eval.OnlyColumn(t.X)
 		if ok && (!aggregate.AcceptsWords(t) || !plan.SameColumn(col, t.X)) {
 			k := c.columnEncoder(col, []plan.Expr{t.X})
@@ -50,9 +50,9 @@ const (
 func (d *denseGrouper) newCodedAccumulator(at baseAccumulator, x *rowExpr, fn plan.TotalFn) accumulator {
 	words := kernel.Words(x.encoder.codes)
 	switch {
-	case fn == plan.TotalMedian && d.codes*x.encoder.codes <= maxFrequencies:
+	case fn.KeepsValues() && d.codes*x.encoder.codes <= maxFrequencies:
 		return &frequencyAccumulator{codedAccumulator: codedAccumulator{baseAccumulator: at, x: x, bufs: d.g.codeBufs()}, counts: make([]uint64, d.codes*x.encoder.codes)}
-	case fn != plan.TotalMedian && d.codes*words <= maxSeenBits/64:
+	case !fn.KeepsValues() && d.codes*words <= maxSeenBits/64:
 		return &seenAccumulator{codedAccumulator: codedAccumulator{baseAccumulator: at, x: x, bufs: d.g.codeBufs()}, words: words, seen: make([]uint64, d.codes*words)}
 	}
 	return nil

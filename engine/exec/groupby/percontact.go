@@ -167,7 +167,7 @@ func (r *perContact) mapAggregates() bool {
 			return false
 		case t.Fn == plan.TotalCount:
 			agg.Sel = r.selector(&plan.Not{X: &plan.IsNull{X: prop}})
-		case t.Fn == plan.TotalMedian && t.Percent != 50, t.Fn == plan.TotalSum && t.T != prop.T:
+		case t.Fn.KeepsValues() && t.Percent != 50, t.Fn == plan.TotalSum && t.T != prop.T:
 			return false
 		default:
 			agg.Fn = aggregateOf[t.Fn]

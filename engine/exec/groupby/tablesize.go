@@ -9,7 +9,7 @@ import (
 
 // KeepsValues reports whether the state of an aggregate grows with the different values of its argument.
 func KeepsValues(t plan.Total) bool {
-	return t.Fn == plan.TotalDistinct && !aggregate.IsDistinctContacts(&t) || t.Fn == plan.TotalMedian && t.Percent != 0
+	return t.Fn == plan.TotalDistinct && !aggregate.IsDistinctContacts(&t) || t.Fn == plan.TotalMedian && t.Percent != 0 || t.Fn == plan.TotalQuantile
 }
 
 // PrunesInShards reports whether each shard can apply a statement's LIMIT to its own groups, since no other shard adds to them.

@@ -126,7 +126,7 @@ func (e *execution) newGrouper(op *relational.Aggregate, wanted []relational.Col
 		g.totals[i].contacts = newContactSets(e)
 	}
 	for i := range op.Ordered {
-		g.ordered = append(g.ordered, e.newOrderedTotal(&op.Ordered[i], &exprs, g.ordered))
+		g.ordered = append(g.ordered, e.newOrderedTotal(&op.Ordered[i], &exprs))
 		out.add(op.Ordered[i].Column)
 	}
 	for _, result := range op.Results {

@@ -20,11 +20,13 @@ type groupResults struct {
 	results  []relational.Assignment
 	compiled []*scalar.Expr
 	slots    []int32
+	ordinals []int32
 	words    aggregate.Column
+	terms    map[int]*termTexts
 }
 
 func (e *execution) newGroupResults(results []relational.Assignment) *groupResults {
-	r := &groupResults{e: e, results: results}
+	r := &groupResults{e: e, results: results, terms: map[int]*termTexts{}}
 	for _, result := range results {
 		compiled, err := scalar.Compile(result.X, e.env)
 		e.failed = cmp.Or(e.failed, err)
@@ -95,15 +97,29 @@ func (r *groupResults) readAtOnce(table *aggregate.Table, x plan.Expr) (values, 
 		}
 	case *plan.GroupRef:
 		if t.Kind == schema.KindText {
-			texts := make([][]byte, len(r.slots))
-			table.ValueTexts(x.Index, r.slots, texts)
-			return r.ofTexts(texts), true
+			return r.ofTerm(table, x.Index), true
 		}
 		if hasOrderedWords(t) && t.Scale <= schema.MaxScale && table.ValueWords(x.Index, r.slots, &r.words) {
 			return r.ofWords(t), true
 		}
 	}
 	return values{}, false
+}
+
+// ofTerm returns a term of TEXT. Whoever keeps its codes needs the table.
+func (r *groupResults) ofTerm(table *aggregate.Table, term int) values {
+	if r.terms[term] == nil || r.terms[term].table != table {
+		r.terms[term] = &termTexts{table: table, term: term}
+	}
+	r.ordinals = slices.Grow(r.ordinals[:0], len(r.slots))[:len(r.slots)]
+	ordinals, valid := r.ordinals, r.e.allBits(len(r.slots))
+	null := table.Ordinals(term, r.slots, ordinals)
+	for row := 0; row < len(ordinals) && null >= 0; row++ {
+		if ordinals[row] == null {
+			clearBit(valid, row)
+		}
+	}
+	return r.e.ofTexts(r.terms[term], append(r.e.rowList(len(ordinals)), asRows(ordinals)...), valid)
 }
 
 // ofTexts takes nil for null.

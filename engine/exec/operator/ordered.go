@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
@@ -12,7 +13,7 @@ import (
 )
 
 // orderedTotal computes an ordered aggregate for all groups. It sorts their values together, by the slot of the group first, and then
-// goes through them once. Percentiles mostly need no sorting (percentile.go).
+// goes through them once. Percentiles come here only while some node does not know plan.TotalQuantile.
 type orderedTotal struct {
 	*relational.OrderedResult
 	e     *execution
@@ -20,12 +21,9 @@ type orderedTotal struct {
 	rows  *rowStore
 	order *ordering
 	seen  *keyCoder // with Distinct: slots and values
-	// owner adds the rows, and has their counts and ranks. It is an earlier percentile of the same values, or else the aggregate itself.
-	owner *orderedTotal
 
 	held    *holding
 	counts  []int64        // by slot: how many values it has
-	ranks   []int64        // see rankValues
 	results []scalar.Value // by slot, after reduce
 }
 
@@ -36,24 +34,19 @@ const (
 	argumentColumn
 )
 
-// newOrderedTotal adds what the aggregate reads to the columns of an input. earlier has the other aggregates of the groups so far.
-func (e *execution) newOrderedTotal(op *relational.OrderedResult, input *[]plan.Expr, earlier []*orderedTotal) *orderedTotal {
+// newOrderedTotal adds what the aggregate reads to the columns of an input.
+func (e *execution) newOrderedTotal(op *relational.OrderedResult, input *[]plan.Expr) *orderedTotal {
 	t := &orderedTotal{OrderedResult: op, e: e, first: len(*input), held: e.newHolding()}
-	t.owner = t
 	columns := []plan.Expr{plan.IntConst(schema.KindInt, 0), op.X}
-	if isPercentile(op) {
+	if op.Fn == plan.PercentileCont || op.Fn == plan.PercentileDisc {
 		t.order = e.newOrdering(nil, &columns)
-		t.order.keys = []sortKey{{column: valueColumn, desc: op.Order[0].Desc, digits: allDigits}}
+		t.order.keys = []sortKey{{column: valueColumn, digits: allDigits}}
 	} else {
 		columns = append(columns, op.Argument)
 		t.order = e.newOrdering(op.Order, &columns)
 	}
 	t.order.keys = slices.Insert(t.order.keys, 0, sortKey{column: slotColumn})
 	t.seen = e.newKeyCoder(typesOf(columns[:argumentColumn]))
-	if at := slices.IndexFunc(earlier, t.hasSameValues); at >= 0 {
-		t.owner, t.rows = earlier[at], earlier[at].rows
-		return t
-	}
 	t.rows = e.newStore(typesOf(columns))
 	*input = append(*input, columns[valueColumn:]...)
 	return t
@@ -65,15 +58,11 @@ func (t *orderedTotal) reset() {
 	t.seen.reset()
 	t.held.release()
 	t.counts = nil
-	t.ranks = nil
 	t.results = nil
 }
 
 // add adds the rows of a batch to the groups with some slots.
 func (t *orderedTotal) add(b batch, slots []int32) (err error) {
-	if t.owner != t {
-		return nil
-	}
 	e := t.e
 	columns := append([]values{e.ofSlots(slots)}, b.columns[t.first:][:len(t.rows.columns)-1]...)
 	required := valueColumn
@@ -107,15 +96,6 @@ func (t *orderedTotal) reduce(groups int) error {
 	}
 	if err := extend(t.held, &t.results, groups); err != nil {
 		return err
-	}
-	if t.owner == t && t.canSelect() {
-		if err := t.rankValues(); err != nil {
-			return err
-		}
-	}
-	t.counts = t.owner.counts
-	if t.owner.ranks != nil {
-		return t.selectPercentiles()
 	}
 	sorted, err := t.order.sortAll(t.rows, -1)
 	for slot := 0; slot < len(t.counts) && err == nil; slot++ {
@@ -157,8 +137,7 @@ func (t *orderedTotal) reduceGroup(rows []uint32) (result scalar.Value, _ error)
 		}
 		return result, nil
 	}
-	place, part := t.placeOfPercentile(len(rows))
-	return interpolate(t.value(rows[place]), t.value(rowAt(rows, int64(place)+1)), part), nil
+	return aggregate.QuantileOf(t.Quantile(), uint64(len(rows)), func(rank uint64) scalar.Value { return t.value(rows[rank-1]) }), nil
 }
 
 // rowsPerCheck is after how many rows or groups a loop looks whether its statement has ended. That reads a clock.

@@ -76,7 +76,11 @@ func (s *shipment) mergedGroups(op *relational.Aggregate, wanted []relational.Co
 		// The groups are copied, because the source holds its place among the reads while it lends the table, and may begin again.
 		err := e.Source.Groups(e.ctx, s.carrying(tableQuery(op)), func(table *aggregate.Table) error {
 			groups.reset()
-			return e.inBatches(table.Len(), maxBatchRows, func(from, rows int) error { return results.produce(table, from, batch{rows: rows}, groups.add) })
+			err := e.inBatches(table.Len(), maxBatchRows, func(from, rows int) error { return results.produce(table, from, batch{rows: rows}, groups.add) })
+			if err != nil {
+				return err
+			}
+			return groups.ownTexts()
 		})
 		if err != nil {
 			return err

@@ -132,6 +132,16 @@ func (s *rowStore) addColumn(c *storedColumn, v values, rows int) error {
 	return c.texts.translate(s.e, v.vector.Dict, added, true)
 }
 
+// ownTexts copies the texts of the dictionaries whose codes the rows have, so that the store may outlast these.
+func (s *rowStore) ownTexts() (err error) {
+	for i := 0; i < len(s.columns) && err == nil; i++ {
+		if c := &s.columns[i]; c.texts.borrowed != nil && !c.isBoxed {
+			err = c.texts.ownCodes(s.e, c.words)
+		}
+	}
+	return err
+}
+
 func (c *storedColumn) nullWord() int64 {
 	if c.typ.Kind == schema.KindText {
 		return -1

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/internal/hashtable"
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar"
@@ -20,7 +21,7 @@ import (
 // hasStableCodes says whether equal texts of a dictionary have equal codes, which stay valid beyond the batch.
 func hasStableCodes(dict vector.Dictionary) bool {
 	switch dict.(type) {
-	case *internedTexts, *contactIDs, *sharedKeys:
+	case *internedTexts, *contactIDs, *sharedKeys, *termTexts:
 		return true
 	}
 	return dict.Lasting()
@@ -54,6 +55,19 @@ func (d *listedTexts) Len() int      { return len(d.texts) }
 func (d *listedTexts) Lasting() bool { return false }
 
 func (d *listedTexts) Text(row int, _ *column.TextBuffer) []byte { return d.texts[row] }
+
+// termTexts is the values of a term of a table, by their ordinals.
+type termTexts struct {
+	table *aggregate.Table
+	term  int
+}
+
+func (d *termTexts) Len() int      { return d.table.Values(d.term) }
+func (d *termTexts) Lasting() bool { return false }
+
+func (d *termTexts) Text(ordinal int, _ *column.TextBuffer) []byte {
+	return d.table.TextOf(d.term, int32(ordinal))
+}
 
 // contactIDs is the ids of a chunk. The code of a contact is its row, in all tables.
 type contactIDs struct{ vector.Dictionary }
@@ -169,7 +183,7 @@ func (r *textReader) read(dict vector.Dictionary, codes []uint32) [][]byte {
 	codes = codes[:min(len(codes), maxTexts)]
 	r.texts = r.texts[:0]
 	switch dict.(type) {
-	case *internedTexts, *arrowTexts, *boxedTexts, *listedTexts: // these need no buffer
+	case *internedTexts, *arrowTexts, *boxedTexts, *listedTexts, *termTexts: // these need no buffer
 		for _, code := range codes {
 			r.texts = append(r.texts, dict.Text(int(code), nil))
 		}

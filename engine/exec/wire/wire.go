@@ -59,7 +59,7 @@ var nodeTypes = byName(
 
 // lastConstants has the last constant of each enumeration. An evaluator might take a later one for its default case.
 var lastConstants = byType(
-	plan.Div, plan.FnMD5, plan.Ge, plan.Contains, plan.SetNone, plan.AggValues, plan.TotalMedian, plan.OverallAvgOfEvents, plan.SameCount,
+	plan.Div, plan.FnMD5, plan.Ge, plan.Contains, plan.SetNone, plan.AggValues, plan.TotalQuantile, plan.OverallAvgOfEvents, plan.SameCount,
 	plan.Stayed, schema.KindDuration,
 	plan.OverDeviation, plan.WelchZ, plan.OrderedSum,
 )
