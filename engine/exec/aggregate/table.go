@@ -252,8 +252,8 @@ func (t *Table) CountsTexts(i int) bool {
 	return ok
 }
 
-// DistinctCounts returns aggregate i of all slots, a count of different TEXTs. It is read only.
-func (t *Table) DistinctCounts(i int) []uint64 { return t.aggregators[i].(*textDistinct).Counts() }
+// DistinctCounts returns aggregate i of all slots, a count of different values that all came by AddWords. It is read only.
+func (t *Table) DistinctCounts(i int) []uint64 { return wordLogOf(t.aggregators[i]).counts() }
 
 // AddText adds a text to aggregate i of a slot. The aggregate's argument must be a TEXT.
 func (t *Table) AddText(i int, slot int32, text []byte) error {

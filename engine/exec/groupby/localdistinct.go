@@ -6,6 +6,7 @@ import (
 	"github.com/musterdb/muster/engine/internal/nodecodes"
 	"github.com/musterdb/muster/query/fastpath"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/column"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -16,8 +17,11 @@ type localCount struct {
 	codes    []*nodecodes.Map // by shard
 }
 
-// textsPerSharedText is how rare the texts of several shards must be for a localDistinct to pay.
-const textsPerSharedText = 32
+// localCountPays says whether a quarter of a shard's texts are its own. Texts that all shards have are read few times anyway, and would
+// be told apart twice.
+func localCountPays(d *column.Dict, codes *nodecodes.Map) bool {
+	return 4*kernel.Count(codes.Shared()) <= 3*d.Len()
+}
 
 func countsStoredTexts(t plan.Total) bool {
 	prop, ok := t.X.(*plan.Prop)
@@ -28,11 +32,11 @@ func (p *Program) countsManyTexts(t plan.Total) bool {
 	return countsStoredTexts(t) && p.manyTexts(t.X) != nil && fastpath.On(fastpath.LocalDistinct)
 }
 
-// localDistinct is one shard's count(DISTINCT x) for a property whose values mostly occur in one shard, such as session or
-// order ids. Each shard counts its distinct codes, and the counts are summed. Only texts with a node code are interned in the table.
+// localDistinct is one shard's count(DISTINCT x) for a property with many values, such as session ids or URLs. It reads no text. Each
+// shard counts its distinct codes, and the counts are summed. Texts that several shards have are counted by their node codes instead.
 type localDistinct struct {
 	aggIndex        int // the plain count that receives the distinct codes
-	sharedAggregate int // the count(DISTINCT x) that receives texts of several shards
+	sharedAggregate int // the count(DISTINCT x) that receives node codes
 	codes           *nodecodes.Map
 
 	ordinals codeOrdinals
@@ -60,11 +64,11 @@ func (d *localDistinct) flush(g *grouper) error {
 	if d.codes.End() == 0 {
 		return nil
 	}
-	return d.countSharedByText(g)
+	return d.countShared(g)
 }
 
-// countSharedByText moves the texts that other shards have too from the count of codes to that of texts.
-func (d *localDistinct) countSharedByText(g *grouper) (err error) {
+// countShared moves the texts that other shards have too from the count of codes to that of node codes.
+func (d *localDistinct) countShared(g *grouper) (err error) {
 	shared := make([]uint64, kernel.Words(d.ordinals.len()))
 	g.list = d.sets.AppendMembers(g.list[:0])
 	for _, ordinal := range g.list {
@@ -73,11 +77,23 @@ func (d *localDistinct) countSharedByText(g *grouper) (err error) {
 		}
 	}
 	counts := g.table.Counts(d.aggIndex)
-	d.sets.TakeMarked(shared, func(slot, ordinal int32) {
+	var slots [aggregate.ProbeBatch]int32
+	var codes [aggregate.ProbeBatch]int64
+	waiting := 0
+	flush := func() {
 		if err == nil {
-			counts[slot]--
-			err = g.table.AddText(d.sharedAggregate, slot, g.reader.Text(d.ordinals.dict, d.ordinals.code(int(ordinal))))
+			err = g.table.AddWords(d.sharedAggregate, slots[:], codes[:], aggregate.FirstRows(waiting))
+		}
+		waiting = 0
+	}
+	d.sets.TakeMarked(shared, func(slot, ordinal int32) {
+		counts[slot]--
+		slots[waiting], codes[waiting] = slot, int64(d.codes.Code(d.ordinals.code(int(ordinal))))
+		waiting++
+		if waiting == len(slots) {
+			flush()
 		}
 	})
+	flush()
 	return err
 }

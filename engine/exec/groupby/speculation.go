@@ -79,7 +79,7 @@ func Speculate(programs []*Program, update UpdateCodes) *Speculation {
 			continue
 		}
 		codes := codesOf(t.X)
-		if codes != nil && codes[0].Len()*textsPerSharedText <= first.manyTexts(t.X).Len()*len(programs) {
+		if codes != nil && localCountPays(first.manyTexts(t.X), codes[0]) {
 			local = append(local, localCount{i, codes})
 		}
 	}
@@ -176,12 +176,13 @@ func (sp *Speculation) Choose() {
 
 // NewTable returns an empty table for the shards to add to. It can be joined with others of the speculation, but not be sent.
 //
-// A localDistinct is a plain count in it. The texts that several shards have are counted by one more aggregate after the statement's.
+// A localDistinct is a plain count in it. The node codes of the texts that several shards have are counted by one
+// more aggregate after the statement's.
 func (sp *Speculation) NewTable() *aggregate.Table {
 	q := *sp.query
 	q.Totals = slices.Clone(q.Totals)
 	for _, local := range sp.local {
-		q.Totals = append(q.Totals, q.Totals[local.aggIndex])
+		q.Totals = append(q.Totals, plan.Total{Fn: plan.TotalDistinct, X: plan.IntConst(schema.KindInt, 0), T: plan.Of(schema.KindInt)})
 		q.Totals[local.aggIndex].Fn = plan.TotalCount
 	}
 	return aggregate.New(&q, answer.GroupBudgetOf(&q))

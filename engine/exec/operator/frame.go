@@ -26,17 +26,18 @@ type windowFunction struct {
 	isInOrder      bool // in this run; see clusters
 	isBoxed        bool // in this run
 	boxedResults   *rowStore
-	moments        exact.Moments // of the frame at hand, for a variance
+	fractions      [2]exact.Unreduced // scratch of a variance
 	windowArrays
 }
 
 // windowArrays has the results of a function by row, and its scratch for one partition.
 type windowArrays struct {
-	picked []uint32 // of a function that returns the value of another row: that row, or noRow. If it is boxed: the row in boxedResults
-	counts []int64  // ranks, or how many values a frame has
-	sums   []int64  // or the bits of the results that are FLOATs
-	totals []int64  // by partition; see computeWhole
-	best   []uint32 // the positions that no later one beats; the first within the frame has its least or greatest value
+	picked []uint32     // of a function that returns the value of another row: that row, or noRow. If it is boxed: the row in boxedResults
+	counts []int64      // ranks, or how many values a frame has
+	sums   []int64      // or the bits of the results that are FLOATs
+	totals []int64      // by partition; see computeWhole
+	floats []floatTotal // likewise
+	best   []uint32     // the positions that no later one beats; the first within the frame has its least or greatest value
 }
 
 func (w *windower) newFunction(over *plan.Over, frame *plan.RangeFrame, order *ordering, columns *[]plan.Expr) *windowFunction {
@@ -74,7 +75,7 @@ func (f *windowFunction) picksRows() bool {
 
 // hasSums says whether the function adds up its values.
 func (f *windowFunction) hasSums() bool {
-	return f.Fn == plan.OverSum || f.Fn == plan.OverAvg || f.Fn == plan.OverVariance || f.Fn == plan.OverDeviation
+	return f.Fn == plan.OverSum || f.Fn == plan.OverAvg || f.spreads()
 }
 
 // fitsWords says whether the function can be computed on the words of the rows at hand.
@@ -120,10 +121,10 @@ func (f *windowFunction) begin() error {
 	return resizeRecycling(held, &f.counts, rows)
 }
 
-// compute sets the results of all rows, whose partitions the ordering has just sorted unless no function needs that.
-func (f *windowFunction) compute(partitions *clusters, isSorted bool) error {
+// compute sets the results of all rows, whose partitions the ordering has just sorted.
+func (f *windowFunction) compute(partitions *clusters) error {
 	f.isInOrder = partitions.isInOrder
-	if err := f.begin(); err != nil || !f.isBoxed && isSorted && f.computeRunning(partitions) {
+	if err := f.begin(); err != nil || !f.isBoxed && f.computeRunning(partitions) {
 		return err
 	}
 	unchecked := 0 // rows since the context was looked at
@@ -180,10 +181,6 @@ type frame struct{ from, to, afterPeers int }
 
 // moveFrame moves a frame from the row before a position to the row there.
 func (f *windowFunction) moveFrame(fr *frame, rows []uint32, position int) {
-	if f.seesWholePartition() { // which may not be sorted
-		fr.to = len(rows)
-		return
-	}
 	if f.key >= 0 {
 		keys, row := f.column(f.key).words, rows[position]
 		for fr.to < len(rows) && (f.last < 0 || keys[rows[fr.to]] <= f.column(f.last).words[row]) {
@@ -291,63 +288,6 @@ func (f *windowFunction) addUp(rows []uint32) {
 			f.sums[row] = sum
 		}
 	}
-}
-
-// addUpToFloats is addUp for the functions whose result is a FLOAT. It sets counts to 0 where that is null, and to 1 elsewhere.
-func (f *windowFunction) addUpToFloats(rows []uint32) error {
-	c := f.argument()
-	spreads, ofFloats := f.Fn == plan.OverVariance || f.Fn == plan.OverDeviation, c.typ.Kind == schema.KindFloat
-	var sum exact.FloatSum
-	var count int64
-	f.moments.Reset()
-	add := func(rows []uint32, sign int64) {
-		for _, row := range rows {
-			switch {
-			case c.isNull(row):
-				continue
-			case !spreads:
-				sum.Add(float64(sign) * c.float(row))
-			case ofFloats:
-				f.moments.AddFloat(c.float(row), sign)
-			default:
-				f.moments.AddWord(c.words[row], sign)
-			}
-			count += sign
-		}
-	}
-	// Moderate FLOATs and words cannot overflow.
-	value := func() (result float64, isKnown bool) {
-		switch {
-		case count <= 0 || spreads && count <= f.N:
-			return 0, false
-		case f.Fn == plan.OverSum:
-			result, _ = sum.Float64()
-		case f.Fn == plan.OverAvg:
-			result, _ = sum.Mean(uint64(count))
-		case ofFloats:
-			result = answer.SpreadOf(f.Over, f.moments.ScatterOfFloats(uint64(count)), count)
-		default:
-			result = answer.SpreadOf(f.Over, f.moments.ScatterOfWords(uint64(count), c.typ.Scale), count)
-		}
-		return result, true
-	}
-	var fr frame
-	var result float64
-	isKnown := false
-	for i, row := range rows {
-		before := fr
-		f.moveFrame(&fr, rows, i)
-		if fr.to > before.to || fr.from > before.from {
-			add(rows[before.to:fr.to], 1)
-			add(rows[before.from:fr.from], -1)
-			result, isKnown = value()
-		}
-		f.sums[row], f.counts[row] = int64(math.Float64bits(result)), int64(kernel.Bit(isKnown))
-		if i%maxBatchRows == maxBatchRows-1 && f.w.e.ctx.Err() != nil {
-			return f.w.e.ctx.Err()
-		}
-	}
-	return nil
 }
 
 // addUpQuotients is addUp for quotients. Rows with the same frame share a row of boxedResults.

@@ -46,6 +46,11 @@ var answers = []struct{ statement, want string }{
 	{"SELECT k, sum(a) FROM l GROUP BY ROLLUP (k)", "1|21 2|12 null|13 null|46"},
 	{"SELECT string_agg(CAST(k AS TEXT), '+' ORDER BY a DESC) FROM l", "2+1+1"},
 	{"SELECT a, rank() OVER (ORDER BY k), sum(a) OVER (PARTITION BY k) FROM l", "10|1|21 11|1|21 12|3|12 13|4|13"},
+	{"SELECT a, max(CAST(a AS TEXT)) OVER (PARTITION BY a % 2), min(CAST(k AS TEXT)) OVER (PARTITION BY a % 2) FROM l", "10|12|1 11|13|1 12|12|1 13|13|1"},
+	{"SELECT a, CAST(avg(CAST(k AS FLOAT)) OVER (PARTITION BY a % 2) * 2 AS INT) FROM l", "10|3 11|2 12|3 13|2"},
+	{"SELECT a, CAST(var_samp(CAST(k AS FLOAT)) OVER (PARTITION BY a % 2) * 2 AS INT) FROM l", "10|1 11|null 12|1 13|null"},
+	{"SELECT a, CAST(var_samp(a * k) OVER (ORDER BY a ROWS 1 PRECEDING) * 2 AS INT) FROM l", "10|null 11|1 12|169 13|null"},
+	{"SELECT mode() WITHIN GROUP (ORDER BY CAST(9 + n % 2 AS TEXT)) FROM generate_series(0, 99) s(n) GROUP BY n % 5 = 0", "10 10"},
 
 	{"SELECT k FROM l UNION SELECT k FROM r", "1 2 3 null"},
 	{"SELECT k FROM l INTERSECT SELECT k FROM r", "1 null"},

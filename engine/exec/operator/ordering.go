@@ -28,6 +28,8 @@ type ordering struct {
 	entries []sortEntry
 	spare   []sortEntry
 	all     []uint32
+	// textRanks is by code, for the key at hand. It is empty unless that has few texts, and a run has needed them.
+	textRanks []uint64
 }
 
 type sortKey struct {
@@ -101,6 +103,7 @@ func (o *ordering) sort(store *rowStore, groups *clusters, needed int) error {
 	copy(o.runStarts, o.groupStarts)
 	for i, key := range o.keys {
 		c := &store.columns[key.column]
+		o.textRanks = o.textRanks[:0]
 		for pass := range 1 + kernel.Bit(c.typ.IsFraction()) {
 			rows = rows[:nextSet(o.runStarts, needed, len(rows))]
 			o.compareNeighbours(c, key.desc, rows, groups.isInOrder)

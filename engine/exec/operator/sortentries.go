@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/internal/stoppable"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/scalar/exact"
@@ -37,6 +38,8 @@ func (o *ordering) ranked(c *storedColumn, pass sortPass, rows []uint32, entries
 		}
 	case c.typ.IsFraction():
 		err = o.rankQuotients(c, pass, entries)
+	case c.typ.Kind == schema.KindText && !c.isBoxed && len(entries) > 0 && c.texts.dictionary().Len()*rowsPerRankedText <= len(c.words):
+		err = o.rankByCode(c, entries)
 	default:
 		err = o.rankValues(c, entries)
 	}
@@ -44,6 +47,35 @@ func (o *ordering) ranked(c *storedColumn, pass sortPass, rows []uint32, entries
 		entries[i].rank = ^entries[i].rank
 	}
 	return entries, err
+}
+
+// rowsPerRankedText is how many rows a dictionary needs for each of its texts, for ranking them all to cost less than ranking each run.
+const rowsPerRankedText = 8
+
+// rankByCode ranks the entries of a column of few texts.
+func (o *ordering) rankByCode(c *storedColumn, entries []sortEntry) error {
+	if len(o.textRanks) == 0 {
+		dict := c.texts.dictionary()
+		held := o.e.newHolding()
+		defer held.release()
+		var codes []sortEntry
+		if err := cmp.Or(extend(held, &codes, dict.Len()), extend(o.held, &o.textRanks, dict.Len())); err != nil {
+			return err
+		}
+		for code := range codes {
+			codes[code] = sortEntry{uint64(code), uint32(code)}
+		}
+		if err := o.rankTexts(dict, codes, func(code uint32) int { return int(code) }); err != nil {
+			return err
+		}
+		for code, entry := range codes {
+			o.textRanks[code] = entry.rank
+		}
+	}
+	for i := range entries {
+		entries[i].rank = o.textRanks[c.words[entries[i].row]]
+	}
+	return nil
 }
 
 // rankValues ranks the entries of a column whose words have no order. Equal words have equal values, so each is read only once.
@@ -58,9 +90,13 @@ func (o *ordering) rankValues(c *storedColumn, entries []sortEntry) error {
 		}
 		return rankRuns(o.e, entries, valueOf, scalar.Compare)
 	}
-	dict := c.texts.dictionary()
+	return o.rankTexts(c.texts.dictionary(), entries, func(row uint32) int { return int(c.words[row]) })
+}
+
+// rankTexts is rankRuns for texts.
+func (o *ordering) rankTexts(dict vector.Dictionary, entries []sortEntry, codeOf func(row uint32) int) error {
 	textOf := func(row uint32) (string, int64) {
-		bytes := dict.Text(int(c.words[row]), &o.e.textBuffer)
+		bytes := dict.Text(codeOf(row), &o.e.textBuffer)
 		if _, stays := dict.(*internedTexts); stays {
 			return text.String(bytes), 0
 		}

@@ -10,7 +10,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// A total over a whole partition is a GROUP BY whose result goes back to each row. It needs no order, and on plain words no clusters.
+// A total over a whole partition is a GROUP BY whose result goes back to each row. It needs neither clusters nor an order.
 
 // seesWholePartition says whether all rows of a partition have all its rows for their frame.
 func (f *windowFunction) seesWholePartition() bool {
@@ -27,11 +27,6 @@ func (w *window) hasOnlyWholeFrames() bool {
 	})
 }
 
-// hasOnlyPlainWords says whether all functions of a window satisfy hasPlainWords.
-func (w *window) hasOnlyPlainWords() bool {
-	return !slices.ContainsFunc(w.functions, func(f *windowFunction) bool { return !f.hasPlainWords() })
-}
-
 // computeWhole sets the results of all rows, given the number of each row's partition.
 func (f *windowFunction) computeWhole(keyOf []int32, keys int) error {
 	if err := cmp.Or(f.begin(), zeroed(f.w.held, &f.totals, keys)); err != nil {
@@ -40,6 +35,9 @@ func (f *windowFunction) computeWhole(keyOf []int32, keys int) error {
 	c, totals := f.argument(), f.totals
 	if f.picksRows() {
 		return f.pickWholeExtremes(c, keyOf)
+	}
+	if f.T.Kind == schema.KindFloat {
+		return f.addUpWholeFloats(c, keyOf)
 	}
 	for row, key := range keyOf {
 		totals[key] += int64(kernel.Bit(!c.isNull(uint32(row))))
@@ -61,6 +59,15 @@ func (f *windowFunction) pickWholeExtremes(c *storedColumn, keyOf []int32) error
 		return err
 	}
 	best, least := vector.Fill(f.best, noRow), f.totals
+	if !c.isOrdered() {
+		for row, key := range keyOf {
+			if !c.isNull(uint32(row)) && (best[key] == noRow || f.beats(c, uint32(row), best[key])) {
+				best[key] = uint32(row)
+			}
+		}
+		kernel.Take(f.picked, best, keyOf)
+		return nil
+	}
 	inverted := -int64(kernel.Bit(f.Fn == plan.OverMax)) // the greatest word is the least of the inverted ones
 	for row, key := range keyOf {
 		word := c.words[row] ^ inverted

@@ -102,8 +102,7 @@ func (w *windower) add(b batch) error {
 }
 
 func (w *windower) compute(window *window) (err error) {
-	areWhole, arePlain := window.hasOnlyWholeFrames(), window.hasOnlyPlainWords()
-	if keyOf := window.clusters.keyOf; len(keyOf) > 0 && areWhole && arePlain {
+	if keyOf := window.clusters.keyOf; len(keyOf) > 0 && window.hasOnlyWholeFrames() {
 		for i := 0; i < len(window.functions) && err == nil; i++ {
 			err = cmp.Or(window.functions[i].computeWhole(keyOf, window.keys.len), w.e.ctx.Err())
 		}
@@ -113,14 +112,11 @@ func (w *windower) compute(window *window) (err error) {
 		return err
 	}
 	partitions := &window.clusters
-	isSorted := !areWhole || arePlain // running functions read where the ordering has marked the partitions
-	if isSorted {
-		if err := window.order.sort(w.rows, partitions, w.rows.rows); err != nil {
-			return err
-		}
+	if err := window.order.sort(w.rows, partitions, w.rows.rows); err != nil {
+		return err
 	}
 	for _, f := range window.functions {
-		if err := cmp.Or(f.compute(partitions, isSorted), w.e.ctx.Err()); err != nil {
+		if err := cmp.Or(f.compute(partitions), w.e.ctx.Err()); err != nil {
 			return err
 		}
 	}

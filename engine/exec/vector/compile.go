@@ -125,6 +125,7 @@ type compiler struct {
 	constants interner                // all constant texts, so that a CASE of them has one dictionary
 	nodes     int
 	table     *tabulated // that the current part lies in
+	day       plan.Expr  // the part that stands in for the input of table, if that is a function of a day
 	failed    bool
 	isTested  func(*plan.Match) bool // may be nil
 
@@ -133,6 +134,9 @@ type compiler struct {
 }
 
 func (c *compiler) isInput(x plan.Expr) bool {
+	if x == c.day {
+		return true
+	}
 	if look, ok := x.(*plan.Look); ok {
 		return slices.Contains(c.columns, look)
 	}
@@ -237,6 +241,11 @@ func (c *compiler) compile(x plan.Expr) operation {
 	}
 	// x is a maximal subexpression of a single input, so it may be worth evaluating once per distinct value.
 	kind := c.expr.Inputs[read].Type().Kind
+	if kind == schema.KindTimestamp && x.Type().Kind == schema.KindText && c.lookups == nil {
+		if day := c.dayIn(x); day != nil {
+			return c.textOfDay(x, day)
+		}
+	}
 	if kind != schema.KindText && kind != schema.KindInt && kind != schema.KindDate {
 		return c.operation(x)
 	}

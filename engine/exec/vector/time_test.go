@@ -79,6 +79,7 @@ func TestChangesOfTheClocks(t *testing.T) {
 		for _, text := range []string{
 			"hour(%s)", "weekday(%s)", "day(%s)", "month(%s)", "year(%s)", "years_since(%s)", "date_trunc('minute', %s)", "date_trunc('hour', %s)",
 			"date_trunc('day', %s)", "date_trunc('week', %s)", "date_trunc('quarter', %s)", "%s + 1mo", "TRY_CAST(TRY_CAST(%s AS DATE) AS TIMESTAMP)",
+			"TRY_CAST(TRY_CAST(%s AS DATE) AS TEXT)", "substring(TRY_CAST(TRY_CAST(%s AS DATE) AS TEXT), 1, 7)",
 		} {
 			// All at once, with more changes than are searched, and each change alone, where the days get a table.
 			sets := append(slices.Collect(slices.Chunk(instants, 8)), instants, append(instants[:16:16], 300*366*calendar.Day))

@@ -10,28 +10,29 @@ import (
 type Moments struct {
 	sum, squares           wide
 	floatSum, floatSquares FloatSum
-	fractions              [2]Unreduced
 }
 
 // HasExactSquare says whether the square of a FLOAT is the sum of two FLOATs.
 func HasExactSquare(f float64) bool { return f == 0 || math.Abs(f) > 1e-140 && math.Abs(f) < 1e150 }
 
-// Reset takes all values away.
-func (m *Moments) Reset() {
-	m.sum, m.squares = wide{}, wide{}
-	m.floatSum, m.floatSquares = FloatSum{}, FloatSum{}
-}
+// ExtraBytes is that of FloatSum.
+func (m *Moments) ExtraBytes() int64 { return m.floatSum.ExtraBytes() + m.floatSquares.ExtraBytes() }
+
+// FloatSum returns the sum of the FLOATs. A caller who needs no scatter may add to it directly.
+func (m *Moments) FloatSum() *FloatSum { return &m.floatSum }
 
 // AddWord adds a word if sign is 1, and takes it away if sign is −1.
 func (m *Moments) AddWord(word, sign int64) {
 	size := uint64(max(word, -word))
 	hi, lo := bits.Mul64(size, size)
-	term, square := wideOf(Int(word)), wide{lo, hi}
 	if sign < 0 {
-		term, square = term.negated(), square.negated()
+		term := wideOf(Int(word))
+		m.sum.add(term.negated())
+		m.squares.addWords(-lo, ^hi+1-min(lo, 1))
+		return
 	}
-	m.sum.add(term)
-	m.squares.add(square)
+	m.sum.addWords(uint64(word), uint64(word>>63))
+	m.squares.addWords(lo, hi)
 }
 
 // AddFloat is AddWord for a FLOAT.
@@ -43,10 +44,10 @@ func (m *Moments) AddFloat(f float64, sign int64) {
 	m.floatSquares.Add(math.FMA(signed, f, -square))
 }
 
-// ScatterOfWords returns Unreduced.Scatter of the n words, which have a scale. It is valid until the next call.
-func (m *Moments) ScatterOfWords(n uint64, scale uint8) *Unreduced {
-	sum := m.fractions[0].setWide(m.sum, 0)
-	scatter := m.fractions[1].setWide(m.squares, 0).Scatter(n, sum, sum)
+// ScatterOfWords returns Unreduced.Scatter of the n words, which have a scale. The result is one of the fractions in room.
+func (m *Moments) ScatterOfWords(n uint64, scale uint8, room *[2]Unreduced) *Unreduced {
+	sum := room[0].setWide(m.sum, 0)
+	scatter := room[1].setWide(m.squares, 0).Scatter(n, sum, sum)
 	if scale > 0 {
 		unit := sum.SetDecimal(Int(1), scale)
 		scatter.Mul(unit).Mul(unit)
@@ -55,8 +56,8 @@ func (m *Moments) ScatterOfWords(n uint64, scale uint8) *Unreduced {
 }
 
 // ScatterOfFloats is the same for FLOATs.
-func (m *Moments) ScatterOfFloats(n uint64) *Unreduced {
-	sum, squares := &m.fractions[0], &m.fractions[1]
+func (m *Moments) ScatterOfFloats(n uint64, room *[2]Unreduced) *Unreduced {
+	sum, squares := &room[0], &room[1]
 	sum.SetFloatSum(&m.floatSum)
 	squares.SetFloatSum(&m.floatSquares)
 	return squares.Scatter(n, sum, sum)

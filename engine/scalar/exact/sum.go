@@ -70,18 +70,25 @@ func addNearFloats(sums []FloatSum, slots []int32, floats []float64, rows []uint
 		}
 		s.nonEmpty = true
 		sign := int64(b) >> 63
-		s.near.addShifted(int64(b&(1<<52-1)|1<<52)^sign-sign, offset)
+		s.near.addWords(shifted128(int64(b&(1<<52-1)|1<<52)^sign-sign, offset))
 	}
 	return nil
 }
 
-// addShifted adds x · 2^offset, which must fit into 128 bits.
-func (w *wide) addShifted(x int64, offset uint64) {
-	lo, hi := uint64(x)<<(offset&63), uint64(x>>1>>(^offset&63))
-	if offset >= 64 {
-		lo, hi = 0, lo
-	}
-	w.add(wide{lo, hi, uint64(x >> 63)})
+// shifted128 returns the words of x · 2^offset, which must fit into 128 bits.
+func shifted128(x int64, offset uint64) (lo, hi uint64) {
+	lo, hi = uint64(x)<<(offset&63), uint64(x>>1>>(^offset&63))
+	isHigh := -(offset >> 6)
+	return lo &^ isHigh, hi ^ (hi^lo)&isHigh
+}
+
+// addWords adds a signed integer of 128 bits. Unlike add it keeps its operand in registers.
+func (w *wide) addWords(lo, hi uint64) {
+	top := uint64(int64(hi) >> 63)
+	lo, c := bits.Add64(w[0], lo, 0)
+	hi, c = bits.Add64(w[1], hi, c)
+	top, _ = bits.Add64(w[2], top, c)
+	w[0], w[1], w[2] = lo, hi, top
 }
 
 func (s *FloatSum) addAny(f float64) {
@@ -112,7 +119,7 @@ func (s *FloatSum) addTerm(mant uint64, shift int, sign int64) {
 	zeros := bits.TrailingZeros64(mant)
 	offset := shift + zeros - int(s.anchor)
 	if offset >= 0 && offset+bits.Len64(mant>>zeros) <= nearBits {
-		s.near.addShifted(sign*int64(mant>>zeros), uint64(offset))
+		s.near.addWords(shifted128(sign*int64(mant>>zeros), uint64(offset)))
 		return
 	}
 	s.long().add(mant, shift, sign)

@@ -42,6 +42,7 @@ func TestMomentsOfAMovingFrame(t *testing.T) {
 	r := rand.New(rand.NewSource(int64(testseed.Draw(t))))
 	const n, scale = 5, 3
 	var m Moments
+	var room [2]Unreduced
 	var words []int64
 	var floats []float64
 	check := func(scatter *Unreduced, value func(i int) *big.Rat) {
@@ -66,7 +67,7 @@ func TestMomentsOfAMovingFrame(t *testing.T) {
 		}
 		m.AddWord(words[i-n], -1)
 		m.AddFloat(floats[i-n], -1)
-		check(m.ScatterOfWords(n, scale), func(i int) *big.Rat { return big.NewRat(words[i], 1000) })
-		check(m.ScatterOfFloats(n), func(i int) *big.Rat { return ratSum(floats[i]) })
+		check(m.ScatterOfWords(n, scale, &room), func(i int) *big.Rat { return big.NewRat(words[i], 1000) })
+		check(m.ScatterOfFloats(n, &room), func(i int) *big.Rat { return ratSum(floats[i]) })
 	}
 }
