@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"encoding/json"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -69,12 +70,13 @@ func (n *Node) catalogProposal(cmd *catalogCommand) (replica.Proposal, error) {
 		return replica.Proposal{}, err
 	}
 	payload := cmd.EncodeFor(n.cat.ClusterVersion())
-	switch {
-	case len(payload) <= command.MaxPayload:
-		return replica.Proposal{Kind: kindCatalog, Payload: payload, Critical: n.frees(cmd)}, nil
-	case cmd.Op == catalog.OpChangeRows: // pieces are small, but for a row that is one by itself
+	// Pieces are small, but for a row that is one by itself. That is refused at the same size in every version of the cluster.
+	switch isRows := cmd.Op == catalog.OpChangeRows; {
+	case isRows && max(len(payload), base64.StdEncoding.EncodedLen(len(cmd.Table.Rows))) > command.MaxPayload:
 		return replica.Proposal{}, diag.New(diag.Limit, diag.Span{}, "a row of a look-up takes at most %d bytes", schema.MaxTableRow).
 			WithHint("keep long texts elsewhere, and a short id of them here")
+	case len(payload) <= command.MaxPayload:
+		return replica.Proposal{Kind: kindCatalog, Payload: payload, Critical: n.frees(cmd)}, nil
 	}
 	return replica.Proposal{}, diag.New(diag.Limit, diag.Span{}, "the base's schema takes %d bytes, more than the %d of one command", len(payload), command.MaxPayload).
 		WithHint("drop attributes, events or properties that are not used")
