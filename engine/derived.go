@@ -22,6 +22,7 @@ func (s *Shard) DropIndexes() {
 	}
 	defer s.indexes.mu.Unlock()
 	s.indexes.byAttr = nil
+	s.indexes.byFormer = nil
 	s.indexes.byAddress = nil
 	s.indexes.scans = nil
 	s.indexes.bytes.Store(0)

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 
 	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -13,6 +14,7 @@ import (
 type valueIndexes struct {
 	mu        sync.Mutex // is taken before the shard's latch
 	byAttr    map[schema.AttrID]*storage.ValueIndex
+	byFormer  map[schema.AttrID]*storage.FormerAddressIndex
 	byAddress map[string]*recipientIndex // by the text of the address's plan
 	scans     map[schema.AttrID]int      // see countScan
 	bytes     atomic.Int64
@@ -45,6 +47,50 @@ func (s *Shard) Holders(attr schema.AttrID, values []string) (holders []Holder, 
 	return holders, complete, err
 }
 
+// FormerHolder is a contact that has had an address.
+type FormerHolder struct {
+	ID string
+	change.FormerAddress
+}
+
+// FormerHolders is Holders for former addresses. It leaves out an address that too many have had to list them.
+func (s *Shard) FormerHolders(attr schema.AttrID, addresses []string) (holders []FormerHolder, err error) {
+	hasAny := false
+	err = s.Read(func(v *storage.View) error {
+		hasAny = len(v.AttrChunks(storage.FormerAddressesColumn(attr))) > 0
+		return nil
+	})
+	if !hasAny {
+		return nil, err
+	}
+	s.indexes.mu.Lock()
+	defer s.indexes.mu.Unlock()
+	if s.indexes.byFormer == nil {
+		s.indexes.byFormer = map[schema.AttrID]*storage.FormerAddressIndex{}
+	}
+	if s.indexes.byFormer[attr] == nil {
+		s.indexes.byFormer[attr] = storage.NewFormerAddressIndex(attr)
+	}
+	index := s.indexes.byFormer[attr]
+	if err := s.refreshIndex(&index.RowIndex); err != nil {
+		return nil, err
+	}
+	err = s.Read(func(v *storage.View) error {
+		found := func(row uint32, a change.FormerAddress) {
+			holders = append(holders, FormerHolder{string(v.ID(row)), a})
+		}
+		for _, address := range addresses {
+			before := len(holders)
+			if complete := index.Find(v, address, found); !complete {
+				holders = holders[:before]
+			}
+		}
+		s.indexes.settle(v.Schema())
+		return nil
+	})
+	return holders, err
+}
+
 // refreshIndex takes the latch for one chunk at a time.
 func (s *Shard) refreshIndex(index *storage.RowIndex) (err error) {
 	for chunk, more := 0, true; more && err == nil; {
@@ -73,6 +119,13 @@ func (x *valueIndexes) settle(sch *schema.Schema) {
 		return !stays
 	})
 	total := int64(0)
+	for attr, index := range x.byFormer {
+		if _, stays := sch.AttrByID(attr); stays {
+			total += index.Bytes()
+		} else {
+			delete(x.byFormer, attr)
+		}
+	}
 	for _, index := range x.byAttr {
 		total += index.Bytes()
 	}

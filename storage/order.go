@@ -22,6 +22,8 @@ const (
 	// formerGroupColumn is set instead in the id of the column with membership.former, beside the attribute that names the group,
 	// and in that with the bound of a trait.
 	formerGroupColumn = hiddenColumn | 1<<29
+	// formerAddressesColumn is set instead in the id of the column with an attribute's former addresses (former_addresses.go).
+	formerAddressesColumn = hiddenColumn | 1<<28
 	// messageIDsColumn is a TEXT of ids of messageIDBytes each, the oldest first.
 	messageIDsColumn = hiddenColumn
 	// nullsColumn is a TEXT of the nulls for attributes that did not exist (order_nulls.go).
@@ -48,7 +50,7 @@ var (
 
 // hiddenType returns the type of a hidden column.
 func hiddenType(id schema.AttrID) schema.Type {
-	if id == messageIDsColumn || id == nullsColumn {
+	if id == messageIDsColumn || id == nullsColumn || id&formerAddressesColumn == formerAddressesColumn {
 		return textType
 	}
 	if id&positionsColumn == positionsColumn {
@@ -62,7 +64,7 @@ func ownerOf(id schema.AttrID) schema.AttrID {
 	if id == messageIDsColumn || id == nullsColumn {
 		return schema.AttrCreatedAt
 	}
-	return id &^ (positionsColumn | formerGroupColumn)
+	return id &^ (positionsColumn | formerGroupColumn | formerAddressesColumn)
 }
 
 // WriteTime returns when an attribute of the contact in a row was last written or cleared, in ms, if the shard has noted that.

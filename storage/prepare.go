@@ -25,6 +25,8 @@ type Prepared struct {
 	maintained bool // has a Maintain
 	verbatim   bool // see PrepareImport
 
+	notesAddresses bool // as change.Header.NotesAddresses
+
 	replaced []tile.Removed // what the last part has removed, if the next one replaces that row by row
 	serials  uint64         // how many the change has drawn
 
@@ -71,6 +73,7 @@ func (s *Shard) PrepareFew(ch *change.Change, most int) (*Prepared, error) {
 		return nil, ErrOvertaken
 	}
 	p := s.begin(most)
+	p.notesAddresses = ch.Header.NotesAddresses
 	if ch.Header.Leaves != 0 {
 		p.leaveMarks(ch)
 	}

@@ -23,6 +23,8 @@ type upsertStep struct {
 	origin   []uint32 // of an Existing or an OnlyNew: the part's rows that take effect; nil if all do
 	messages *change.Messages
 	late     *late // of a change that was made before a change of type, else nil
+
+	notesAddresses bool // as change.Header.NotesAddresses
 }
 
 // upsertColumn is one column of an upsert with its texts resolved to codes.
@@ -51,7 +53,7 @@ func (p *Prepared) upsert(part int, c *change.Upsert) error {
 		all.Cols = late.cols
 		c = late.fitting(&all).(*change.Upsert)
 	}
-	st := &upsertStep{part: part, stamp: c.Stamp, cols: make([]upsertColumn, 0, len(c.Cols)), late: late}
+	st := &upsertStep{part: part, stamp: c.Stamp, cols: make([]upsertColumn, 0, len(c.Cols)), late: late, notesAddresses: p.notesAddresses}
 	if c.OnlyNew {
 		c = p.onlyNew(st, c)
 	}
@@ -270,6 +272,7 @@ func (u *upsertColumn) set(i int) []uint32 { return u.codes[u.setOff[i]:u.setOff
 
 func (st *upsertStep) commit(s *Shard, r *change.Result) {
 	s.createAll(st.targets, st.stamp, st.createdAt())
+	atStake := st.addressesAtStake(s)
 	rejected := 0
 	if st.byRow {
 		rejected = st.rowByRow(s, r)
@@ -282,7 +285,8 @@ func (st *upsertStep) commit(s *Shard, r *change.Result) {
 			}
 		}
 	}
-	if len(st.cols) > 0 && len(st.created) < len(st.rows) { // who was created is touched already
+	s.noteFormerAddresses(atStake)
+	if len(st.cols)+len(atStake) > 0 && len(st.created) < len(st.rows) { // who was created is touched already
 		s.touchRows(st.rows)
 	}
 	r.Created += uint64(len(st.created))

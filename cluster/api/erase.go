@@ -307,6 +307,11 @@ func (x *execution) valuesToSuppress(ctx context.Context, sch *schema.Schema, id
 				lacking[i]++
 			}
 			had[i] = append(had[i], texts...)
+			for _, former := range contact.FormerAddresses {
+				if former.Attr == a.ID && former.Until == change.Forever { // an address that was given up may be a stranger's
+					had[i] = append(had[i], strings.TrimSpace(former.Address))
+				}
+			}
 		}
 	}
 	// The id is known even if the contact is gone, so it can always be suppressed.

@@ -36,6 +36,7 @@ func (n *Node) serveReads() {
 	marksInspection.serve(n)
 	recentIDsInspection.serve(n)
 	holdersInspection.serve(n)
+	formerHoldersInspection.serve(n)
 	recipientsInspection.serve(n)
 	addressesInspection.serve(n)
 	addressCountsInspection.serve(n)

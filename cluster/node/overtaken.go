@@ -58,6 +58,7 @@ func headerOf(ctx context.Context, n *Node, group groupID, sch *schema.Schema, c
 		return change.Header{}
 	}
 	header := change.Header{Leaves: batch.Leaves, Writer: n.writerForShards(ctx)}
+	header.NotesAddresses = slices.ContainsFunc(ch.Parts, writesTexts) && n.NotesAddresses(sch)
 	if slices.ContainsFunc(ch.Parts, erases) {
 		header.Leaves = change.Erased
 	}

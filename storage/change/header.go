@@ -13,6 +13,8 @@ type Header struct {
 	Leaves Mark
 	// Writer needs version 15 of the cluster.
 	Writer Writer
+	// NotesAddresses has the shard remember the addresses that the change replaces. It needs version 15 of the cluster.
+	NotesAddresses bool
 }
 
 // Writer is one whose values mean less than those of users, to whoever follows the changes of a shard.
@@ -24,7 +26,11 @@ const (
 	ByMerge                      // its values are not new
 )
 
-const writerShift = 6
+// These share a byte with the marks.
+const (
+	notesAddressesFlag = 1 << 5
+	writerShift        = 6
+)
 
 // Mark says what has happened to an id. A shard numbers its marks in rising order, and its horizon is one more than the last number.
 type Mark uint8
@@ -50,7 +56,11 @@ func (h Header) Append(dst []byte) []byte {
 	if h == (Header{}) {
 		return dst
 	}
-	return binary.AppendVarint(append(dst, headerTag, byte(h.Leaves)|byte(h.Writer)<<writerShift), h.Horizon)
+	packed := byte(h.Leaves) | byte(h.Writer)<<writerShift
+	if h.NotesAddresses {
+		packed |= notesAddressesFlag
+	}
+	return binary.AppendVarint(append(dst, headerTag, packed), h.Horizon)
 }
 
 // CutHeader splits an encoded change. A damaged header stays in rest, where Decode refuses it.
@@ -62,5 +72,6 @@ func CutHeader(b []byte) (_ Header, rest []byte) {
 	if n <= 0 {
 		return Header{}, b
 	}
-	return Header{Horizon: horizon, Leaves: Mark(b[1] & (1<<writerShift - 1)), Writer: Writer(b[1] >> writerShift)}, b[2+n:]
+	packed := b[1]
+	return Header{horizon, Mark(packed & (notesAddressesFlag - 1)), Writer(packed >> writerShift), packed&notesAddressesFlag != 0}, b[2+n:]
 }

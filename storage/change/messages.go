@@ -40,6 +40,8 @@ type Messages struct {
 	// without naming it. That attribute then dates the values which were written with it. It is 0 if there is none.
 	AreVersions bool
 	VersionAttr uint32
+	// FormerAddresses are those that the contacts of an Upsert get from a merge. It is for the whole part.
+	FormerAddresses []FormerAddress
 }
 
 // NestedAttr says that an attribute lies within the object that has the first ObjectBytes of its name.
@@ -93,7 +95,8 @@ func (m *Messages) NullsAt(row int) iter.Seq[uint64] {
 
 // Any says whether the rows come from messages.
 func (m *Messages) Any() bool {
-	return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Positions != nil || m.Resent || m.Groups != nil || m.Nulls.Len() > 0 || m.Nested != nil || m.AreVersions
+	return m.Times != nil || m.Earliest != nil || m.IDs != nil || m.Positions != nil || m.Resent || m.Groups != nil || m.Nulls.Len() > 0 || m.Nested != nil ||
+		m.AreVersions || m.FormerAddresses != nil
 }
 
 // MessagesOf returns the messages of a part, or nil for a kind of part that has none.
@@ -168,7 +171,7 @@ func (m *Messages) pick(mem *Memory, rows []uint32) Messages {
 	picked := Messages{
 		Times: pickSlice(mem, m.Times, rows), Earliest: pickSlice(mem, m.Earliest, rows), IDs: pickSlice(mem, m.IDs, rows),
 		Positions: pickSlice(mem, m.Positions, rows), Resent: m.Resent, MayRepeat: m.MayRepeat, Groups: m.Groups.pick(mem, rows), Nested: m.Nested,
-		AreVersions: m.AreVersions, VersionAttr: m.VersionAttr,
+		AreVersions: m.AreVersions, VersionAttr: m.VersionAttr, FormerAddresses: m.FormerAddresses,
 	}
 	if m.Nulls.Len() > 0 {
 		picked.Nulls = pickStrings(mem, &m.Nulls, rows)
@@ -177,7 +180,11 @@ func (m *Messages) pick(mem *Memory, rows []uint32) Messages {
 }
 
 func (m *Messages) size() int {
-	return 8*(len(m.Times)+len(m.Earliest)+len(m.IDs)+len(m.Positions)) + m.Groups.size() + 4*m.Nulls.Len() + len(m.Nulls.Bytes) + 8*len(m.Nested)
+	size := 8*(len(m.Times)+len(m.Earliest)+len(m.IDs)+len(m.Positions)) + m.Groups.size() + 4*m.Nulls.Len() + len(m.Nulls.Bytes) + 8*len(m.Nested)
+	if m.FormerAddresses != nil {
+		size += len(EncodeFormerAddresses(m.FormerAddresses))
+	}
+	return size
 }
 
 func (m *Messages) check(rows int) error {
@@ -206,6 +213,7 @@ const (
 	nullsFlag    // needs data format 19
 	nestedFlag   // needs data format 19
 	versionsFlag // needs data format 19
+	formerFlag   // needs data format 19
 	messageFlagsEnd
 )
 
@@ -238,6 +246,9 @@ func (e *encoder) messages(m *Messages, rows int) {
 	if m.AreVersions {
 		flags |= versionsFlag
 	}
+	if m.FormerAddresses != nil {
+		flags |= formerFlag
+	}
 	e.byte(flags)
 	if m.AreVersions {
 		e.uint(uint64(m.VersionAttr))
@@ -254,6 +265,11 @@ func (e *encoder) messages(m *Messages, rows int) {
 			e.uint(uint64(n.Attr))
 			e.uint(uint64(n.ObjectBytes))
 		}
+	}
+	if m.FormerAddresses != nil {
+		var text Strings
+		text.Append(EncodeFormerAddresses(m.FormerAddresses))
+		e.strings(&text)
 	}
 }
 
@@ -289,6 +305,14 @@ func (d *decoder) partOfMessages() Part {
 	if flags&nestedFlag != 0 {
 		for n := d.count(MaxNested, "nested attributes"); n > 0 && d.take(8); n-- {
 			m.Nested = append(m.Nested, NestedAttr{d.uint32(), d.uint32()})
+		}
+	}
+	if flags&formerFlag != 0 {
+		if text := d.strings(1); text.Len() == 1 {
+			m.FormerAddresses = DecodeFormerAddresses(text.At(0))
+		}
+		if m.FormerAddresses == nil {
+			d.fail("the former addresses are no JSON")
 		}
 	}
 	if len(d.b) > 0 && (d.b[0] == kindMessages || d.b[0] == kindPositions) { // or a few bytes could nest without end

@@ -5,8 +5,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/eval"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -72,7 +74,32 @@ func (m *merger) attributes(source, target *eval.Contact, outdated map[slot]bool
 		}
 		parts = append(parts, part)
 	}
+	if former := m.addressesOf(source); former != nil {
+		parts = append(parts, &change.Upsert{IDs: oneID(m.target), Messages: change.Messages{FormerAddresses: former}})
+	}
 	return parts
+}
+
+// addressesOf returns the addresses by which the target is found from now on, beside its own. Anybody can give any address to a visitor.
+func (m *merger) addressesOf(source *eval.Contact) []change.FormerAddress {
+	if catalog.IsVisitor(m.source) || m.store.Catalog().ClusterVersion() < catalog.VersionOfSafeDefaults {
+		return nil
+	}
+	all := slices.Clone(source.FormerAddresses)
+	for _, a := range source.Attrs {
+		if attr, _ := m.sch.AttrByID(a.ID); a.ID != schema.AttrIDOf && storage.IsRememberedAddress([]byte(a.Value.S), attr.Personal) {
+			all = append(all, change.FormerAddress{Attr: a.ID, Address: a.Value.S, Until: change.Forever, MergedID: m.source})
+		}
+	}
+	suppressions := m.store.Catalog().Suppressions(m.sch.Base)
+	all = slices.DeleteFunc(all, func(a change.FormerAddress) bool {
+		attr, _ := m.sch.AttrByID(a.Attr)
+		return suppressions.Has(attr.Name, []byte(a.Address))
+	})
+	if len(all) == 0 {
+		return nil
+	}
+	return all
 }
 
 // assignments fill what is null in the target, unite sets, and keep the earlier created_at. Where the newest value wins, those

@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/tile"
 )
@@ -24,6 +25,8 @@ type Contact struct {
 	Groups     map[schema.AttrID]GroupNote // for the attributes that a change of group has touched
 	MessageIDs []uint64                    // of its last messages, the oldest first
 	Nulls      []storage.DatedNull
+
+	FormerAddresses []change.FormerAddress
 
 	OrderedSince int64 // as storage.View.OrderedSince
 
@@ -91,6 +94,7 @@ func ReadContact(v *storage.View, sch *schema.Schema, id []byte, clock int64, li
 			}
 			c.Positions[a.ID] = position
 		}
+		c.FormerAddresses = append(c.FormerAddresses, v.FormerAddresses(a.ID, row)...)
 		former, _ := v.FormerGroupTime(a.ID, row)
 		if note := (GroupNote{former, v.ClearedByGroup(a.ID, row)}); note != (GroupNote{}) {
 			if c.Groups == nil {

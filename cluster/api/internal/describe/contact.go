@@ -20,6 +20,7 @@ import (
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -80,6 +81,7 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	}
 	rows := attributeRows(sch, &c, x.Policy(sch).Mask)
 	rows = append(rows, aliasRows(aliases, max(limit, defaultTimeline))...)
+	rows = append(rows, formerAddressRows(&c, x.Policy(sch).Mask)...)
 	for _, m := range contacts[0].In {
 		rows = append(rows, []any{since(m), "segment", setName(sets[m.Set]), segmentKind(sets[m.Set].Segment)})
 	}
@@ -146,6 +148,20 @@ func attributeRows(sch *schema.Schema, c *eval.Contact, mask *policy.Mask) [][]a
 		}
 		attr, _ := sch.AttrByID(a.ID)
 		rows = append(rows, []any{nil, "attribute", attr.Name, string(scalar.AppendText(nil, a.Value))})
+	}
+	return rows
+}
+
+// formerAddressRows dates an address by when it was given up.
+func formerAddressRows(c *eval.Contact, mask *policy.Mask) (rows [][]any) {
+	for _, a := range c.FormerAddresses {
+		var until any
+		if a.Until != change.Forever {
+			until = arrow.Timestamp(a.Until)
+		}
+		if !mask.Attribute(a.Attr) {
+			rows = append(rows, []any{until, "id", "address", a.Address})
+		}
 	}
 	return rows
 }
