@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
+	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/intake/source"
@@ -90,6 +91,10 @@ func (x *execution) createSource(ctx context.Context, stmt *ast.CreateSource) er
 	var differences []diag.Warning
 	if x.req.Dialect == ast.PostgreSQL {
 		opt.Differs = func(w diag.Warning) { differences = append(differences, w) }
+	}
+	stmt, err = x.sources.WithAddressAttributes(ctx, stmt, sch, opt)
+	if err != nil {
+		return err
 	}
 	ch, old, err := x.boundSource(stmt, sch, opt)
 	if err == nil && x.req.Dialect == ast.PostgreSQL {
@@ -242,5 +247,16 @@ func (s *Service) SourceTotals(limit int) (out []SourceTotals) {
 	}
 	return mostUrgent(out, limit, func(t SourceTotals) urgency {
 		return urgency{unhealthy: t.State == "failing" || t.State == "stopped", lag: t.Behind, size: int64(t.Received)}
+	})
+}
+
+// AddressAttributes is source.Writer.AddressAttributes for whoever may read the schema.
+func (s *Session) AddressAttributes(ctx context.Context, base string) (map[string]string, error) {
+	return guarded(ctx, s, policy.Base("schema", policy.AnyRole), base, func(ctx context.Context) (map[string]string, error) {
+		sch, err := s.node.Schema(base)
+		if err != nil {
+			return nil, err
+		}
+		return s.sources.AddressAttributes(ctx, sch.Base)
 	})
 }

@@ -13,6 +13,8 @@ type Sought struct {
 	More   bool     `json:"more,omitempty"` // further blocks are likely to follow
 	// Creates has an address that nobody has answered with the id for a new contact.
 	Creates bool `json:"creates,omitempty"`
+	// Former asks who has had each unknown address.
+	Former bool `json:"former,omitempty"`
 }
 
 // Match is whom a row names: one contact, several, or nobody.
@@ -21,6 +23,15 @@ type Match struct {
 	Several bool   `json:"several"`
 	// ErasedAt is when somebody with the address of a new contact was erased, in ms, or 0.
 	ErasedAt int64 `json:"erased_at"`
+	// Former has those who have had the value, if no contact has it now.
+	Former []FormerHolder `json:"former"`
+}
+
+// FormerHolder is a contact that has had an address, before a merge or a correction.
+type FormerHolder struct {
+	ID       string `json:"id"`
+	Until    int64  `json:"until"`     // ms
+	MergedID string `json:"merged_id"` // of the merged contact that had it, if any
 }
 
 // FindContacts returns whom each value names. The blocks before must be recorded as in.

@@ -168,7 +168,7 @@ func init() {
 		route{pattern: "GET /v1/bases/{base}/watch", name: "watch", summary: "Stream who enters and leaves live segments", handle: (*server).watch,
 			params: []string{"segment", "field", "from", "format", resumeHeader}, answer: content{"application/x-ndjson": "", eventStream: ""}},
 		route{pattern: "GET /v1/bases/{base}/schema", name: "getSchema", summary: "Return the schema", handle: (*server).schema,
-			answer: schemaInWords{}},
+			params: []string{addressesParam}, answer: schemaInWords{}},
 		route{pattern: "POST /v1/bases/{base}/schema/fit", name: "fitSchema", summary: "For COPY: make a place for the fields of rows", handle: (*server).fit,
 			body: fitRequest{}, answer: map[string]any{}},
 		route{pattern: "POST /v1/bases/{base}/loads", name: "openLoad", summary: "For COPY: begin a load, or go on with it", handle: (*server).openLoad,

@@ -22,6 +22,14 @@ type schemaInWords struct {
 	TimeZone    string      `json:"timezone"`
 	Mode        string      `json:"mode"`
 	WidenToText bool        `json:"widen_to_text"`
+	// Addresses has, on request, the attributes into which sources write the fields email and phone, if they have other names.
+	Addresses map[string]string `json:"addresses,omitempty"`
+}
+
+const addressesParam = "addresses"
+
+func init() {
+	parameters[addressesParam] = "true: the answer names the attributes that take the place of email and phone."
 }
 
 // lookupOf is a look-up.

@@ -177,7 +177,16 @@ func (s *server) schema(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	writeJSON(w, http.StatusOK, described(lean(sch)))
+	answer := described(lean(sch))
+	withAddresses, err := switchParam(r, addressesParam)
+	if withAddresses {
+		answer.Addresses, err = s.session(r).AddressAttributes(r.Context(), sch.Name)
+	}
+	if err != nil {
+		fail(w, err)
+		return
+	}
+	writeJSON(w, http.StatusOK, answer)
 }
 
 type fitRequest struct {

@@ -33,8 +33,8 @@ func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error)
 	if err != nil {
 		return nil, err
 	}
-	if rows, ok := part.(*change.Upsert); ok && q.Kind == diff.AskConsent {
-		optIns, err := consent.Of(c.node, c.sch).StoreFormerRows(ctx, rows)
+	if q.Kind == diff.AskConsent {
+		optIns, err := consent.Of(c.node, c.sch).TellFormerRows(ctx, part)
 		return &diff.Answer{Cells: optIns}, err
 	}
 	if q.Kind == diff.AskOptOuts {

@@ -40,7 +40,9 @@ func (req *Request) statement() *ast.CopyFrom {
 // findWith returns how the rows of a request find their contacts.
 func (req *Request) findWith(f *finder.Finder) ingest.Find {
 	return func(ctx context.Context, values []string, more bool) ([]ingest.Match, error) {
-		return f.Find(ctx, finder.Question{Base: req.Base, By: cmp.Or(req.By, "id"), Values: values, More: more, Permit: req.Permit})
+		q := finder.Question{Base: req.Base, By: cmp.Or(req.By, "id"), Values: values, More: more, Permit: req.Permit}
+		q.Former = !req.ReusesIDs && req.Copy == nil
+		return f.Find(ctx, q)
 	}
 }
 
@@ -52,6 +54,8 @@ type Sought struct {
 	More         bool     `json:"more,omitempty"` // further blocks are likely to follow
 	// Creates assigns a new contact id to each unknown address.
 	Creates bool `json:"creates,omitempty"`
+	// Former asks who has had each unknown address.
+	Former bool `json:"former,omitempty"`
 }
 
 // FindContacts looks up the contact of each row of a block.
@@ -59,7 +63,7 @@ func (w *Writer) FindContacts(ctx context.Context, base string, s Sought, permit
 	if len(s.Values) > tabular.BatchRows {
 		return nil, diag.New(diag.Limit, diag.Span{}, "a block has at most %d rows, not %d", tabular.BatchRows, len(s.Values))
 	}
-	q := finder.Question{Base: base, By: s.By, Values: s.Values, Creates: s.Creates, DryRun: s.Load == 0, Permit: permit}
+	q := finder.Question{Base: base, By: s.By, Values: s.Values, Creates: s.Creates, Former: s.Former, DryRun: s.Load == 0, Permit: permit}
 	if s.Load == 0 {
 		return finder.New(w.node).Find(ctx, q)
 	}

@@ -179,6 +179,8 @@ type Result struct {
 
 	// ErasedAddresses has Match.ErasedAt by the ids of the contacts that rows would create.
 	ErasedAddresses map[string]int64
+	// ByFormerAddress has FormerHolder.MergedID for each row that a former address has matched, by its index in the batch.
+	ByFormerAddress map[int]string
 
 	misfits   []misfit // failed conversions, one for each wider type that is needed
 	mended    repairCounts
@@ -258,6 +260,8 @@ type mappedBatch struct {
 	ids, keys, times, eventIDs *change.Column // nil where the mapping has none
 	sought                     change.Column  // under By, the values by which the rows have found ids
 	versions                   []int64        // see versionTimes
+	former                     map[int]string // see Result.ByFormerAddress
+	formerQuestion             *diag.Question
 
 	questions     map[askedQuestion]*diag.Question
 	misfits       []misfit
@@ -393,6 +397,7 @@ func (t *mappedBatch) result(cols []change.Column) Result {
 	res.Remnants = t.remnants()
 	res.Unstored = t.unstored(cols)
 	res.ErasedAddresses = t.erasedAddresses()
+	res.ByFormerAddress = t.former
 	if res.Rows == 0 {
 		return res
 	}
@@ -433,7 +438,11 @@ func (t *mappedBatch) part(cols []change.Column) change.Part {
 		}
 		for i := range cols {
 			isMapped := i < len(t.m.projections)
-			t.applyWriteMode(&cols[i], isMapped && t.m.projections[i].name == t.m.plan.By)
+			isBy := isMapped && t.m.projections[i].name == t.m.plan.By
+			t.applyWriteMode(&cols[i], isBy)
+			if isBy {
+				t.keepPresentAddresses(&cols[i])
+			}
 			if isMapped && t.m.plan.KeepsOptOuts(t.m.projections[i].name) {
 				t.skipEmptyCells(&cols[i])
 			}

@@ -17,7 +17,12 @@ type Match struct {
 	Several bool   `json:"several,omitempty"` // contacts have the value; ID is empty
 	// ErasedAt is set if ID is that of a new contact, and somebody with this address was erased. It is that time, in ms.
 	ErasedAt int64 `json:"erased_at,omitempty"`
+	// Former has those who have had the value, if no contact has it now. ID is then empty, or that of a new contact.
+	Former []FormerHolder `json:"former,omitempty"`
 }
+
+// IsNobody says whether no contact has the value now, and no new one was named for it.
+func (m *Match) IsNobody() bool { return m.ID == "" && !m.Several }
 
 // Find looks up a contact for each value of the BY attribute. An empty value matches none. more hints that further batches will
 // follow.
@@ -69,6 +74,9 @@ func FoundNoContact(reason string) bool { return strings.Contains(reason, noCont
 func (t *mappedBatch) takeMatches() {
 	var ids change.Strings
 	for i, m := range t.m.matches {
+		if len(m.Former) > 0 {
+			m = t.byFormerAddress(i, m)
+		}
 		ids.AppendString(m.ID)
 		if _, bad := t.bad[i]; bad || m.ID != "" {
 			continue

@@ -75,13 +75,22 @@ const (
 	optionEscapes   = "escapes"
 )
 
+// OptionFormerAddresses says whose a row is that has, under BY, an address which a contact has given up before the row's time.
+const OptionFormerAddresses = "former_addresses"
+
+// The values of OptionFormerAddresses.
+const (
+	FormerAddressesSame  = "same"  // that contact's
+	FormerAddressesOther = "other" // somebody else's
+)
+
 // FileOptions are the options that WITH has where a statement reads a file.
 var FileOptions = []string{
 	"dates", "decimal", "timezone", "encoding", OptionNull, "delimiter", optionHeader, "sets", "sheet", OptionEach, "ids",
 	"format", "json", "empty", optionMultiline, OptionOnlyEmpty, OptionOnlyExisting, OptionOnlyNew, OptionAllowEmpty, OptionDryRun, OptionTriggers,
 	OptionReplaceByID, OptionReplaceSince, OptionReplaceBefore, OptionCreateMissing, OptionSkipEmpty, OptionAddToSets,
 	OptionAllowRemoval, OptionRows, OptionKey, OptionLookupKey, OptionReuseIDs, OptionQuery, OptionDeleteMissing, optionEscapes, OptionStrict, OptionAccept,
-	OptionKeepOptOuts, OptionTime, "quote", "totals", "subheader", "short_years", "percent", "zeros", "currencies", "types",
+	OptionKeepOptOuts, OptionFormerAddresses, OptionTime, "quote", "totals", "subheader", "short_years", "percent", "zeros", "currencies", "types",
 }
 
 // CellOptions are those of FileOptions that say how cells are written. They may be repeated for single columns: decimal = 'amount=,'.

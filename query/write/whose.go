@@ -26,6 +26,8 @@ type Whose struct {
 	FillsBy       bool // the mapping has an assignment to By only for the sake of such contacts
 	SkipEmpty     bool // a cell without a value changes nothing
 	AddToSets     bool // a SET keeps the values that it has
+
+	FormerAddresses string // the value of that option, or ""
 }
 
 // KeepsOptOuts says whether the option keep_opt_outs names an attribute.
@@ -79,8 +81,8 @@ func (m *mapper) whose() error {
 		return diag.New(diag.Invalid, last.At, "only_new changes no contact that exists, and with only_existing or BY a row creates none, so no row would do anything").
 			WithHint("leave one of them out")
 	}
-	if m.stmt.By == nil {
-		return nil
+	if err := m.formerAddresses(); err != nil || m.stmt.By == nil {
+		return err
 	}
 	if m.out.Table != nil {
 		return diag.New(diag.Invalid, m.stmt.By.Span(), "the rows of a look-up belong to no contact, so none is found by %s", phrase.Expr(m.stmt.By)).
@@ -96,6 +98,25 @@ func (m *mapper) whose() error {
 		return m.assignSought()
 	}
 	return err
+}
+
+// formerAddresses binds that option. Only a file can be asked, so the rows of any other sender count as those of other people.
+func (m *mapper) formerAddresses() error {
+	if m.stmt.File == nil {
+		m.out.FormerAddresses = ast.FormerAddressesOther
+	}
+	for _, o := range m.stmt.Options {
+		switch {
+		case o.Key.Name != ast.OptionFormerAddresses:
+		case m.stmt.By == nil:
+			return diag.New(diag.Invalid, o.At, "former_addresses is for rows that find their contacts BY an address").WithHint("leave it out")
+		case o.Value != ast.FormerAddressesSame && o.Value != ast.FormerAddressesOther:
+			return diag.New(diag.Invalid, o.At, "former_addresses is 'same' or 'other', not %s", phrase.Text(o.Value))
+		default:
+			m.out.FormerAddresses = o.Value
+		}
+	}
+	return nil
 }
 
 // keepOptOuts binds that option. A name that the rows do not write is refused, since a misspelt one would protect nobody.

@@ -23,7 +23,7 @@ const (
 	AskMerging  match.Kind = "merging"  // Targets: those of them that are being merged now
 	AskContacts match.Kind = "contacts" // Contacts and OnlyPlainIDs: for the ids of such a block
 	AskExtend   match.Kind = "extend"   // nothing; the server records the question's LastEvents
-	AskConsent  match.Kind = "consent"  // Cells: the opt-ins in the question's block of contacts with merged ids. The server records its opt-outs
+	AskConsent  match.Kind = "consent"  // Cells: the opt-ins in the question's block of rows with merged ids or former addresses. The server records its opt-outs
 	AskOptOuts  match.Kind = "opt-outs" // Cells: the opt-outs in the question's block of rejected rows, which the server records
 )
 
@@ -36,18 +36,19 @@ const BadQuestion = "the comparison cannot be made: "
 //
 // The shards handle later merges and erasures. For that, every block and request of the COPY carries its Horizon.
 type OldIDs struct {
-	ask      Ask
-	find     FindPasts // nil if ask finds them
-	target   string
-	horizon  node.Horizon
-	began    int64 // by the server's clock, ms; 0 for a batch
-	asOf     int64 // later merges and erasures are left to the shards, ms
-	off      bool  // no id had a past at the horizon
-	followed int64 // rows
-	dryRun   bool
-	fills    bool // they are rows of contacts
-	objects  ownObjects
-	former   map[int]string // of the last batch: the ids that rows had before they followed a merge, by their index in it
+	ask             Ask
+	find            FindPasts // nil if ask finds them
+	target          string
+	horizon         node.Horizon
+	began           int64 // by the server's clock, ms; 0 for a batch
+	asOf            int64 // later merges and erasures are left to the shards, ms
+	off             bool  // no id had a past at the horizon
+	followed        int64 // rows
+	byFormerAddress int64 // rows
+	dryRun          bool
+	fills           bool // they are rows of contacts
+	objects         ownObjects
+	former          map[int]string // of the last batch: the ids that rows had before they followed a merge, by their index in it
 }
 
 // BeginOldIDs must precede whatever a COPY asks about contacts. It returns nil for a look-up, and with the option reuse_ids.
@@ -122,14 +123,20 @@ func (o *OldIDs) Targets(ctx context.Context, contacts []string) (map[string]boo
 const ReasonErased = "the contact was erased, and the row is not newer than that; the option reuse_ids stores such rows"
 
 // Follow applies merges and erasures to a mapped batch, and returns how many rows it rejected.
-func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result) (rejected int, _ error) {
+func (o *OldIDs) Follow(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result) (rejected int, err error) {
 	if o == nil {
 		return 0, nil
 	}
 	o.former = nil
-	if o.off || mapped.Part == nil {
-		return 0, nil
+	withheld, err := o.withholdOptIns(ctx, batch, mapped)
+	if err != nil || o.off || mapped.Part == nil {
+		return withheld, err
 	}
+	rejected, err = o.followIDs(ctx, batch, mapped)
+	return withheld + rejected, err
+}
+
+func (o *OldIDs) followIDs(ctx context.Context, batch *tabular.Batch, mapped *ingest.Result) (rejected int, _ error) {
 	pasts, err := o.pastsOf(ctx, mapped.Part)
 	if err != nil {
 		return 0, err
@@ -296,10 +303,13 @@ func idsQuestion(kind match.Kind, target string, ids change.Strings) *Question {
 	return &Question{Kind: kind, Target: target, Blocks: []Block{{Change: encode(nil, &change.Delete{IDs: ids})}}}
 }
 
-// Notes returns what the answer of the COPY says of the rows that have followed a merge.
-func (o *OldIDs) Notes() []string {
+// Notes returns what the answer of the COPY says of the rows that have followed a merge or a former address.
+func (o *OldIDs) Notes() (notes []string) {
+	if o != nil && o.byFormerAddress > 0 {
+		notes = append(notes, counted(o.byFormerAddress, "row has a former address of its contact, and gives", "rows have former addresses of their contacts, and give")+" no consent")
+	}
 	if o == nil || o.followed == 0 {
-		return nil
+		return notes
 	}
 	text := counted(o.followed, "row has the id of a merged contact, and belongs", "rows have the ids of merged contacts, and belong") + " to the merge target"
 	if o.fills {
@@ -308,5 +318,5 @@ func (o *OldIDs) Notes() []string {
 	if o.objects.yielded > 0 {
 		text += "; " + counted(o.objects.yielded, "row", "rows") + " changed nothing, because the target has its own row for that object"
 	}
-	return []string{text + "; the option reuse_ids creates such contacts again"}
+	return append(notes, text+"; the option reuse_ids creates such contacts again")
 }

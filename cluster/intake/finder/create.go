@@ -36,17 +36,25 @@ func IsAddress(text string) bool {
 // address.
 const idAttempts = 8
 
+// newIDBytes is how much of a hash a new id has.
+const newIDBytes = 12
+
+// IsNewID says whether an id has the form of those that NewIDs returns.
+func IsNewID(id string) bool {
+	digits, hasLetter := strings.CutPrefix(id, "a")
+	return hasLetter && len(digits) == 2*newIDBytes && strings.Trim(digits, "0123456789abcdef") == ""
+}
+
 // NewIDs returns a new contact id for each folded address, omitting addresses whose candidate ids are all taken. Ids are
 // deterministic, so concurrent or repeated writers create only one contact per address. They are hashes because ids are never
 // masked.
 func NewIDs(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.AttrID, addresses []string) (map[string]string, error) {
-	const idBytes = 12
 	free := make(map[string]string, len(addresses))
 	for attempt := 0; attempt < idAttempts && len(addresses) > 0; attempt++ {
 		ids := make([]string, len(addresses))
 		for i, address := range addresses {
 			sum := sha256.Sum256(fmt.Appendf(nil, "new/%d/%d/%s", sch.OriginID(), attempt, address))
-			ids[i] = fmt.Sprintf("a%x", sum[:idBytes]) // the letter keeps spreadsheets from reading a number
+			ids[i] = fmt.Sprintf("a%x", sum[:newIDBytes]) // the letter keeps spreadsheets from reading a number
 			free[address] = ids[i]
 		}
 		var taken []string
@@ -129,7 +137,7 @@ func (f *Finder) nameNewContacts(ctx context.Context, s *search, found []ingest.
 	}
 	rowsOf := map[string][]int{}
 	for i, m := range found {
-		if address := Folded(s.Values[i]); m == (ingest.Match{}) && IsAddress(address) {
+		if address := Folded(s.Values[i]); m.IsNobody() && IsAddress(address) {
 			rowsOf[address] = append(rowsOf[address], i)
 		}
 	}

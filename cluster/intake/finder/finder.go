@@ -4,7 +4,7 @@
 //
 //  1. Values are normalised with [Folded].
 //  2. A small request queries the shards. A large one builds an in-memory index of the attribute once, if it fits (index.go).
-//  3. On request, unknown addresses get ids for new contacts (create.go).
+//  3. On request, unknown addresses get their former holders (former.go), and ids for new contacts (create.go).
 //  4. For a load, the catalog saves the result before the block is sent (load.go).
 //
 // # Invariants
@@ -75,6 +75,8 @@ type Question struct {
 	Permit Permit
 	// Kept makes the shards maintain an index on a TEXT attribute, for callers that use it frequently.
 	Kept bool
+	// Former asks who has had each unknown address.
+	Former bool
 	// Creates assigns a new contact id to each unknown address.
 	Creates bool
 	// DryRun says that no contact will be created, so no address is claimed.
@@ -144,6 +146,9 @@ func (f *Finder) Find(ctx context.Context, q Question) ([]ingest.Match, error) {
 		return f.byID(ctx, &s)
 	}
 	found, err := f.byValue(ctx, &s)
+	if err == nil && q.Former {
+		err = f.addFormerHolders(ctx, &s, found)
+	}
 	if err != nil || !q.Creates {
 		return found, err
 	}

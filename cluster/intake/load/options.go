@@ -48,7 +48,7 @@ func readOptions(list []ast.Option) (o options, err error) {
 			o.ofEvents = &x
 		case ast.OptionLookupKey:
 			o.lookupKey = &x
-		case ast.OptionQuery, ast.OptionDeleteMissing, ast.OptionTime:
+		case ast.OptionQuery, ast.OptionDeleteMissing, ast.OptionTime, ast.OptionFormerAddresses:
 			o.ofCopy = &x
 			o.isSnapshot = o.isSnapshot || x.Key.Name == ast.OptionDeleteMissing
 		case ast.OptionStrict:

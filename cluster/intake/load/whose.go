@@ -40,21 +40,29 @@ func (l *loader) soughtOf(values []string, more bool) client.Sought {
 	if l.Stmt.By == nil {
 		return client.Sought{By: "id", Values: values}
 	}
-	return client.Sought{By: ast.Dotted(l.Stmt.By.Parts), Values: values, More: more, Creates: slices.ContainsFunc(l.Stmt.Options, createsMissing)}
+	return client.Sought{
+		By: ast.Dotted(l.Stmt.By.Parts), Values: values, More: more,
+		Creates: l.hasSwitch(ast.OptionCreateMissing), Former: !l.hasSwitch(ast.OptionReuseIDs),
+	}
 }
 
 func (l *loader) seek(ctx context.Context, sought client.Sought) ([]ingest.Match, error) {
 	found, err := l.Client.FindContacts(ctx, l.Base, sought)
 	matches := make([]ingest.Match, len(found))
 	for i, m := range found {
-		matches[i] = ingest.Match(m)
+		matches[i] = ingest.Match{ID: m.ID, Several: m.Several, ErasedAt: m.ErasedAt}
+		for _, h := range m.Former {
+			matches[i].Former = append(matches[i].Former, ingest.FormerHolder(h))
+		}
 	}
 	return matches, err
 }
 
-func createsMissing(o ast.Option) bool {
-	on, _ := strconv.ParseBool(o.Value) // the mapping has refused any other value
-	return on && o.Key.Name == ast.OptionCreateMissing
+func (l *loader) hasSwitch(name string) bool {
+	return slices.ContainsFunc(l.Stmt.Options, func(o ast.Option) bool {
+		on, _ := strconv.ParseBool(o.Value) // the mapping has refused any other value
+		return on && o.Key.Name == name
+	})
 }
 
 // saveCheckpoint saves the checkpoint. Like an announcement, it ignores cancellation.

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -23,8 +24,10 @@ import (
 //  2. Such a link is weaker than a login. Another address moves the device to the contact of that address, and any login overrides it.
 //  3. A lead is linked to a user, as a visitor is, when a message of the user has the lead's address or comes from one of the lead's
 //     devices. The lead's request and the user's each write first and then look for the other, so if they race, one of them makes the link.
+//  4. A contact that a file or a source has made of an address has no id of its own, as a lead has none. It is merged into a user whose
+//     message has that address, before the message is written.
 //
-// Only visitors and leads are ever merged into another contact. So whoever has a public write key cannot join two users.
+// No other contact is ever merged into another. So whoever has a public write key cannot join two users.
 
 // OptionAddress is the option of a tracking source that names the attribute with the address.
 const OptionAddress = catalog.OptionAddress
@@ -42,17 +45,18 @@ func checkAddress(d *catalog.SourceDefinition, sch *schema.Schema) error {
 // holders are the users and the leads that have one address. Visitors do not count.
 type holders struct {
 	users, leads []string
-	newLead      bool // this batch creates the only lead
+	newLead      bool                  // this batch creates the only lead
+	former       []ingest.FormerHolder // only if nobody has the address now
 }
 
-// add records a contact. To bound memory it keeps only two users, enough to tell that there are several, and any that is wanted because it
+// add records a contact. To bound memory it keeps only three users, enough to tell one or two from more, and any that is wanted because it
 // owns one of the batch's devices.
 func (h *holders) add(id string, wanted bool) {
 	switch {
 	case catalog.IsVisitor(id) || h.has(id):
 	case identity.IsLead(id):
 		h.leads = append(h.leads, id)
-	case len(h.users) < 2 || wanted:
+	case len(h.users) < 3 || wanted:
 		h.users = append(h.users, id)
 	}
 }
@@ -96,7 +100,41 @@ func (l *addressLinks) readHolders(ctx context.Context, visitors []string, state
 	if err != nil {
 		return err
 	}
+	if err := l.adoptUnnamed(ctx); err != nil {
+		return err
+	}
+	if err := l.readFormerHolders(ctx); err != nil {
+		return err
+	}
 	return l.claimLeads(ctx, visitors, states)
+}
+
+// adoptUnnamed merges a contact that a file or a source has made of an address into the only user who has that address too (rule 4).
+func (l *addressLinks) adoptUnnamed(ctx context.Context) error {
+	for _, s := range l.senders {
+		h := l.holdersOf[finder.Folded(s.Address)]
+		if h == nil || len(h.users) != 2 || !slices.Contains(h.users, s.User) || finder.IsNewID(s.User) {
+			continue
+		}
+		unnamed := slices.IndexFunc(h.users, finder.IsNewID)
+		if unnamed < 0 {
+			continue
+		}
+		erased, err := identity.Of(l.node, l.base).WereErased(ctx, []identity.Ref{{ID: s.User, Earliest: s.Earliest}})
+		if err != nil {
+			return err
+		}
+		if erased[0] {
+			continue
+		}
+		switch err := l.cfg.Merge(ctx, l.base, h.users[unnamed], s.User); {
+		case err == nil:
+			h.users = []string{s.User}
+		case dataErrorReason(err) == "": // a contact that is too large to be merged must not keep out the user's messages
+			return err
+		}
+	}
+	return nil
 }
 
 func (l *addressLinks) isSuppressed(address string) bool {
@@ -135,7 +173,7 @@ func (l *addressLinks) contactOf(ctx context.Context, v *visitorState, s Sender,
 		return "", reasonOtherOwner, nil
 	}
 
-	contact, err := l.contactOfAddress(ctx, address)
+	contact, err := l.contactOfAddress(ctx, s)
 	if err != nil {
 		return "", "", err
 	}
@@ -159,7 +197,7 @@ func (l *addressLinks) contactOf(ctx context.Context, v *visitorState, s Sender,
 		return deviceContact, "", nil
 	case contact == "":
 		return "", reasonOtherOwner, nil
-	case len(h.users)+len(h.leads) == 0:
+	case len(h.users)+len(h.leads) == 0 && l.formerHolderOf(s) == nil:
 		// A new lead. The following messages of the batch must find the same one.
 		h.leads = []string{contact}
 		h.newLead = true
@@ -168,9 +206,13 @@ func (l *addressLinks) contactOf(ctx context.Context, v *visitorState, s Sender,
 	return contact, "", nil
 }
 
-// contactOfAddress returns the one user who has an address, or else its lead, which may be a new one. It returns "" if several users have
-// the address, or no id is free for a lead.
-func (l *addressLinks) contactOfAddress(ctx context.Context, address string) (string, error) {
+// contactOfAddress returns the one user who has an address, or else its lead, its former holder, or a new lead. It returns "" if several
+// users have the address, or no id is free for a lead.
+func (l *addressLinks) contactOfAddress(ctx context.Context, s Sender) (string, error) {
+	address := finder.Folded(s.Address)
+	if former := l.formerHolderOf(s); former != nil {
+		return former.ID, nil
+	}
 	switch h := l.holdersOf[address]; {
 	case len(h.users) > 1:
 		return "", nil

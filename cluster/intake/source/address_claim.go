@@ -22,7 +22,7 @@ func (l *addressLinks) claimLeads(ctx context.Context, visitors []string, states
 	var refs []identity.Ref
 	for _, s := range l.senders {
 		address := finder.Folded(s.Address)
-		if h := l.holdersOf[address]; h != nil && len(h.users)+len(h.leads) == 0 && !loggedIn[s.Visitor] {
+		if h := l.holdersOf[address]; h != nil && len(h.users)+len(h.leads) == 0 && !loggedIn[s.Visitor] && l.formerHolderOf(s) == nil {
 			addresses = append(addresses, address)
 			refs = append(refs, identity.Ref{ID: address, Earliest: s.Earliest})
 		}

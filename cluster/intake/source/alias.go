@@ -124,8 +124,12 @@ func (w *Writer) Identify(ctx context.Context, src *catalog.Source, senders []Se
 		return Identified{}, err
 	}
 	who := Identified{Contacts: make([]string, len(senders)), Reasons: map[int]string{}}
-	if attribute := src.Options[OptionAddress]; attribute != "" {
-		who.addresses = &addressLinks{Writer: w, src: src, base: base, systemBase: systemBase, attribute: attribute, senders: senders}
+	if src.Options[OptionAddress] != "" {
+		byField, err := w.AddressAttributes(ctx, src.Base)
+		if err != nil {
+			return Identified{}, err
+		}
+		who.addresses = &addressLinks{Writer: w, src: src, base: base, systemBase: systemBase, attribute: AddressOption(src, byField), senders: senders}
 		if err := who.addresses.readHolders(ctx, visitors, states); err != nil {
 			return Identified{}, err
 		}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/marketing/identity"
+	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/tabular"
 )
 
@@ -22,10 +23,11 @@ type row struct {
 	time     int64 // of its message, ms; 0 if that has none
 	position int64 // of its message (change.Position); 0 if that has none, or only its time counts
 	// contact is set if BY has looked it up, or the row was redirected to a merge target.
-	contact  string
-	merge    *identity.Merge // of its own contact, if the row follows that to the merge target
-	provided *providedRow    // nil without a preset
-	isGuess  bool            // any other write of its attributes wins
+	contact      string
+	merge        *identity.Merge      // of its own contact, if the row follows that to the merge target
+	formerHolder *ingest.FormerHolder // if a former address has found its contact
+	provided     *providedRow         // nil without a preset
+	isGuess      bool                 // any other write of its attributes wins
 	// absentNulls are the attributes that it clears, and that the schema lacks.
 	absentNulls []string
 	// Under the option each: the index of the element, and where the array and the element lie in the record. Else they are zero.

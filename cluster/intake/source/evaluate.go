@@ -30,6 +30,9 @@ type outcome struct {
 	several     bool   // under BY: several contacts have the value
 }
 
+// isUnknown says whether a value was looked up that no contact has.
+func (o outcome) isUnknown() bool { return o.lookupValue != "" && o.text == "" && !o.several }
+
 func textLiteral(text string) *ast.Literal { return &ast.Literal{Kind: ast.LitText, Text: text} }
 
 // asText returns the COPY that computes a text.

@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -49,6 +50,13 @@ func (w *Writer) AddressesToForget(ctx context.Context, sch *schema.Schema, ids 
 			// A telephone number does not keep out the records that have only the e-mail address.
 			hasAddress[id] = hasAddress[id] || isAddress && (strings.Contains(value, "@") || slices.Contains(creating, attr.Name))
 		})
+		if err == nil && attr.Type == textType {
+			err = w.node.Scalars(ctx, sch, people, []schema.AttrID{storage.FormerAddressesColumn(attr.ID)}, func(i int, v []node.Scalar) {
+				for _, former := range change.DecodeFormerAddresses([]byte(v[0].S)) {
+					addresses.Keys[people[i]] = append(addresses.Keys[people[i]], identity.AddressOf(sch, finder.Folded(former.Address)))
+				}
+			})
+		}
 		if err != nil {
 			return addresses, err
 		}
@@ -89,18 +97,11 @@ func (w *Writer) identifyingAttributes(sch *schema.Schema, isErasure bool) (attr
 	}
 	for _, a := range sch.Attrs {
 		canBeSought := a.ID != schema.AttrIDOf && slices.Contains([]schema.Kind{schema.KindText, schema.KindInt, schema.KindSet}, a.Type.Kind)
-		if canBeSought && (slices.Contains(wanted, a.Name) || w.isFoundBy(sch.Base, a.Name) || isErasure && isNameOfAddress(a.Name)) {
+		if canBeSought && (slices.Contains(wanted, a.Name) || w.isFoundBy(sch.Base, a.Name) || isErasure && fieldOfName(a.Name) != "") {
 			attrs = append(attrs, a)
 		}
 	}
 	return attrs
-}
-
-var nameSeparators = strings.NewReplacer("-", "", "_", "", " ", "")
-
-// isNameOfAddress is true of the names under which presets and tracking SDKs write a person's own addresses, in any spelling.
-func isNameOfAddress(name string) bool {
-	return slices.Contains([]string{"email", "emailaddress", "phone"}, strings.ToLower(nameSeparators.Replace(name)))
 }
 
 // eachValue calls visit with each folded value that some contacts have in an attribute.

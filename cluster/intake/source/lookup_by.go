@@ -162,6 +162,9 @@ func (m *mapping) findContacts(ctx context.Context, rows []row) (kept []row, _ e
 		return rows, nil
 	}
 	outcomes, err := m.evaluate(ctx, m.spec.contactCopy(), rows)
+	if err == nil {
+		err = m.findByFormerAddresses(ctx, rows, outcomes)
+	}
 	if err != nil {
 		return nil, err
 	}

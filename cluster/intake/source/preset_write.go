@@ -67,7 +67,7 @@ func (m *mapping) writePreset(ctx context.Context) error {
 	ctx = node.WrittenBy(ctx, change.ByProvider)
 	steps := []func(context.Context) error{
 		w.followMoves, w.collectRefusals, w.applyWhere, w.collectSubscriptions, w.recall, w.lookUp, w.lookUpMovers, w.followCustomers,
-		w.spreadRefusals, w.createStrangers, w.reportSplits, w.mergeCustomers, w.noteProfiles, w.storeRefusals, w.parkHomeless,
+		w.lookUpFormerHolders, w.spreadRefusals, w.createStrangers, w.reportSplits, w.mergeCustomers, w.noteProfiles, w.storeRefusals, w.parkHomeless,
 		w.mapMessages, w.storeOptIns, w.carryNewChoices,
 	}
 	for _, step := range steps {

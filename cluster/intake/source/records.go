@@ -296,6 +296,9 @@ func (m *mapping) mapRows(ctx context.Context) error {
 		return err
 	}
 	err = m.inBatches(rows, func(subset []row) error { return m.mapBatch(ctx, subset, len(subset) == len(rows)) }, m.refuse)
+	if err == nil && !m.stale {
+		err = m.restrictRows(ctx)
+	}
 	if err != nil {
 		return err
 	}

@@ -77,6 +77,9 @@ func (r *Request) Identify(ctx context.Context, senders []Sender) (Identified, e
 // WriteRows is Writer.WriteRows for the batch that a request has identified last.
 func (r *Request) WriteRows(ctx context.Context, m Messages) error {
 	m.unmerged = r.unmerged
+	if r.addresses != nil {
+		m.address = r.addresses.attribute
+	}
 	err := r.w.WriteRows(r.step.Context(ctx), r.src, m)
 	if err != nil || r.addresses == nil {
 		return err

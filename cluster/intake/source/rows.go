@@ -13,6 +13,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/marketing/identity"
+	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
@@ -45,6 +46,8 @@ type Row struct {
 	JoinsGroup  bool
 	KnownTraits int
 
+	FormerHolder *ingest.FormerHolder // if a former address among its cells has found its contact
+
 	merge *identity.Merge // of its user, if the row follows that to the merge target
 }
 
@@ -58,6 +61,7 @@ type Messages struct {
 	Resending *Resending
 
 	unmerged []string // linked visitors and leads that may still have their events
+	address  string   // the attribute by which visitors were linked, if any
 }
 
 // WriteRows stores rows, and parks the messages that did not fit. Both are durable when it returns nil. After an error some may be stored,
@@ -110,6 +114,12 @@ func (w *Writer) WriteRows(ctx context.Context, src *catalog.Source, m Messages)
 		// Another message with its id may be parked already. A retry has the same values.
 		parked.Key = fmt.Sprintf("%s/%x", parked.Key, hashOfCells(p.rowsOfParts[part][row].Cells))
 		return parked
+	}
+	for i, part := range d.parts { // only rows of contacts have an address, and none of these is refused
+		_, err := w.restrictByFormerAddress(ctx, p.sch, m.address, part, func(row int) *ingest.FormerHolder { return p.rowsOfParts[i][row].FormerHolder })
+		if err != nil {
+			return err
+		}
 	}
 	// Only now is it known which messages have lost a value.
 	d.parts, err = p.skipOptInsOfParked(d.parts)

@@ -52,6 +52,7 @@ type Writer struct {
 	unknownKeys     atomic.Uint64
 	lastPurgePeriod atomic.Int64 // the time of the last Tend, divided by purgeTextsEvery
 	keepingOrder    sync.Map     // the ids of the bases for which KeepOrder has succeeded on this node
+	addressNames    sync.Map     // of addressNames, by the id of the base
 	entityLocks     entity.Locks
 	unfinished      unfinishedRequests
 	memory          requestMemory

@@ -40,10 +40,11 @@ type mapper struct {
 	paths   []path
 	shared  tree // the context of the batch
 	// sharedErr says why the batch's context could not be used.
-	sharedErr error
-	names     nameCache
-	address   string // the option address: the name of the trait with the e-mail address or telephone number
-	nested    nestedTraits
+	sharedErr         error
+	names             nameCache
+	address           string            // the option address: the name of the trait with the e-mail address or telephone number
+	addressAttributes map[string]string // as source.Writer.AddressAttributes
+	nested            nestedTraits
 	batch
 
 	// The state of the message that is being mapped.

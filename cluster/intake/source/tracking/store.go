@@ -39,7 +39,11 @@ func Resend(ctx context.Context, w *source.Writer, src *catalog.Source, messages
 
 func store(ctx context.Context, w *source.Writer, src *catalog.Source, r *Request, arrival int64, resending *source.Resending) error {
 	m := newMapper(r, src.Lists[source.OptionContext], arrival)
-	m.address = src.Options[source.OptionAddress]
+	var err error
+	if m.addressAttributes, err = w.AddressAttributes(ctx, src.Base); err != nil {
+		return err
+	}
+	m.address = source.AddressOption(src, m.addressAttributes)
 	m.nested.load = func() []catalog.NestedTrait { return w.NestedTraits(src.Base) }
 	// Finish runs the merges. They come last, so that they cannot use up the time that is needed to make the messages durable.
 	request := w.BeginRequest(src)
@@ -115,6 +119,7 @@ func (m *mapper) write(ctx context.Context, w *source.Writer, src *catalog.Sourc
 	for i := range m.rows {
 		row := &m.rows[i]
 		row.Contact = who.Contacts[row.Message]
+		row.FormerHolder = who.FormerHolderOf(row.Message)
 		if sender := &m.senders[row.Message]; sender.User == "" && sender.Visitor != row.Contact {
 			row.Origin = sender.Visitor
 		}

@@ -70,6 +70,10 @@ func (m *mapper) identify(when messageTime) (address string) {
 	}
 	m.members(m.tree, traits, "", ofTraits)
 	for i := from; i < len(m.cells); i++ {
+		if own := m.addressAttributes[m.cells[i].Name]; own != "" {
+			m.cells[i].Name = own
+			m.cells[i].Hint |= source.HoldsText
+		}
 		switch c := &m.cells[i]; {
 		case c.Name != m.address:
 		case c.Kind == source.CellBool, len(c.Set) > 0:

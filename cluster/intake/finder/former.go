@@ -1,0 +1,63 @@
+package finder
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/marketing/identity"
+	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/storage/schema"
+)
+
+// FormerHolders returns who has had each of some folded addresses in an attribute, before a merge or a correction. The caller asks only
+// about addresses that nobody has now, since a present holder always wins.
+func FormerHolders(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.Attribute, addresses []string) (map[string][]ingest.FormerHolder, error) {
+	addresses = slices.DeleteFunc(slices.Clone(addresses), func(address string) bool { return !IsAddress(address) })
+	if len(addresses) == 0 || attr.Type.Kind != schema.KindText || attr.ID == schema.AttrIDOf {
+		return nil, nil
+	}
+	found, err := n.FormerHolders(ctx, sch, attr.ID, slices.Compact(slices.Sorted(slices.Values(addresses))))
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	registry := identity.Of(n, sch)
+	mergedIDs := make([]string, len(found))
+	for i := range found {
+		mergedIDs[i] = found[i].MergedID
+	}
+	current, err := registry.Current(ctx, mergedIDs)
+	if err != nil {
+		return nil, err
+	}
+	holders := map[string][]ingest.FormerHolder{}
+	for i, h := range found {
+		if current[i] != h.ID { // somebody else has that id now
+			h.MergedID = ""
+		}
+		address := Folded(h.Address)
+		holders[address] = append(holders[address], ingest.FormerHolder{ID: h.ID, Until: h.Until, MergedID: h.MergedID})
+	}
+	// The rows of an erased person who had the address too must not be stored with anybody else.
+	erased, err := registry.ErasuresOfAddresses(ctx, slices.Collect(maps.Keys(holders)))
+	for address := range erased {
+		delete(holders, address)
+	}
+	return holders, err
+}
+
+// addFormerHolders fills Match.Former for the values that nobody has.
+func (f *Finder) addFormerHolders(ctx context.Context, s *search, found []ingest.Match) error {
+	var unknown []string
+	for i := range found {
+		if found[i].IsNobody() {
+			unknown = append(unknown, Folded(s.Values[i]))
+		}
+	}
+	holders, err := FormerHolders(ctx, f.node, s.sch, s.attr, unknown)
+	for i := 0; i < len(found) && len(holders) > 0; i++ {
+		found[i].Former = holders[Folded(s.Values[i])]
+	}
+	return err
+}
