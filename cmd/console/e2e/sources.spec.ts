@@ -171,3 +171,37 @@ test('sources show what they have stored, refused and parked, and can be paused'
   await button(page, 'Pause').click();
   await expect(card('site')).toContainText('paused');
 });
+
+test('a site finds people by the attribute that the base has for addresses, and a refused source leaves nothing behind', async ({
+  page,
+}) => {
+  const base = await createBase(
+    'sources_address',
+    'CREATE ATTRIBUTE "Kontakt" TEXT PERSONAL',
+    `INSERT INTO contacts (id, "Kontakt") VALUES ('ann', 'ann@mail.example'), ('eve', 'eve@mail.example')`,
+    'CREATE CHANNEL mail ADDRESS "Kontakt" CONSENT (TRUE)',
+    `DELETE CONTACT 'eve' NOW SUPPRESS ("Kontakt")`,
+    'CREATE SOURCE taken TRACKING',
+  );
+  const attributes = async () => (await base.schema()).attributes.map(({ name }) => name);
+  await page.goto('/#/data/sources/new/tracking?base=sources_address');
+  await page.getByText('A visitor who leaves an address').click();
+  await field(page, 'Sites that may send').fill('*');
+  await field(page, 'Name').fill('taken');
+  await button(page, 'Create the source').click();
+  await expect(page.getByRole('dialog')).toContainText('taken');
+  await expect(page.getByRole('dialog').getByRole('alert')).toBeVisible();
+  expect(await attributes()).toEqual(['Kontakt']);
+
+  await field(page, 'Name').fill('address_site');
+  await button(page, 'Create the source').click();
+  const login = { Authorization: `Basic ${btoa(`${await shown(page, 'Write key')}:`)}` };
+  const batch = ['ann', 'eve'].map((name) => ({
+    type: 'identify',
+    anonymousId: name,
+    traits: { email: `${name}@mail.example`, plan: 'pro' },
+  }));
+  expect(await post(`${await shown(page, 'Address')}/v1/batch`, JSON.stringify({ batch }), login)).toBe(200);
+  expect((await base.query('SELECT id, "Kontakt", plan FROM contacts')).rows).toEqual([['ann', 'ann@mail.example', 'pro']]);
+  expect(await attributes()).not.toContain('email');
+});

@@ -118,6 +118,11 @@ export class Client {
     return this.get(this.basePath('schema'), signal);
   }
 
+  /** Returns the attributes into which sources write the fields email and phone, where these have other names. */
+  async addressAttributes(signal?: AbortSignal): Promise<Record<string, string | undefined>> {
+    return (await this.get<Schema>(`${this.basePath('schema')}?addresses=true`, signal)).addresses ?? {};
+  }
+
   private inBase(path: string, more: Record<string, string> = {}): string {
     return `${path}?${new URLSearchParams(this.base ? { base: this.base, ...more } : more).toString()}`;
   }

@@ -1,11 +1,11 @@
 import { useState } from 'react';
-import { numberOf, quoteName, textOf, useAccess, useZone, type Row, type Schema } from '../../../api';
+import { numberOf, quoteName, textOf, useAccess, useZone, type RequestError, type Row, type Schema } from '../../../api';
 import { Badge, Button, Card, Dialog, Figures, LinkButton, MenuButton, Notice, Plain, useNames, type Tone } from '../../../ui';
 import { formatCell, formatCount, formatDuration, formatTime, sentence } from '../../../ui';
 import { Confirm } from '../../../ui/Confirm';
 import { definitionOf, type Definition } from './definition';
 import { ParkedMessages } from './Parked';
-import { SourceForm } from './SourceForm';
+import { SourceForm, Uncopied } from './SourceForm';
 import { connectLink, showSources } from './sources';
 
 const tones: Record<string, Tone> = { running: 'good', failing: 'bad', stopped: 'bad' };
@@ -32,6 +32,11 @@ export function Source({ row, schema }: { row: Row; schema: Schema }) {
   const access = useAccess();
   const mayChange = access.can('define', 'ingest');
   const [open, setOpen] = useState<keyof typeof changes | 'parked' | 'edit'>();
+  const [uncopied, setUncopied] = useState<RequestError>();
+  const onSaved = (_name: string, _message: string, error?: RequestError) => {
+    setUncopied(error);
+    setOpen(undefined);
+  };
   const close = () => setOpen(undefined);
   const name = textOf(row.name);
   const definition = definitionOf(row);
@@ -49,7 +54,8 @@ export function Source({ row, schema }: { row: Row; schema: Schema }) {
         {hasParked && access.can('personal') && <Button onPress={() => setOpen('parked')}>Show what was set aside</Button>}
         {mayChange && <MenuButton label="More" items={[entry(halting), ...ofParked, entry('drop')]} />}
       </div>
-      {open === 'edit' && definition && <SourceForm initial={definition} isNew={false} schema={schema} onSaved={close} onClose={close} />}
+      <Uncopied error={uncopied} />
+      {open === 'edit' && definition && <SourceForm initial={definition} isNew={false} schema={schema} onSaved={onSaved} onClose={close} />}
       {open === 'parked' && (
         <Dialog wide title="Messages that arrived, but did not fit" onClose={close}>
           <ParkedMessages name={name} />

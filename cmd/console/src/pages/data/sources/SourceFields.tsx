@@ -1,8 +1,7 @@
 // The fields that each family of sources has in the form.
 import { useState, type ReactNode } from 'react';
-import { useAccess, type Schema } from '../../../api';
+import { quoteText, useAccess, type Schema } from '../../../api';
 import { Checkbox, Select, TextField, useNames } from '../../../ui';
-import { isAddress } from '../../contacts/find';
 import { createsUnmatched, listOf, originsOf, takenFor, textsOf, withCreating, withTaken, withTarget } from './definition';
 import type { Definition, Part } from './definition';
 
@@ -10,14 +9,15 @@ interface FieldsProps {
   definition: Definition;
   onChange: (definition: Definition) => void;
   schema: Schema;
+  /** The attribute that has, or will have, the base's e-mail addresses. */
+  email: string;
 }
 
-/** The text attributes by which the caller may find contacts, those of addresses first. */
-export function useFindable(schema: Schema) {
+/** The text attributes by which the caller may find contacts, that of the e-mail addresses first. */
+export function useFindable(schema: Schema, email: string): string[] {
   const mayRead = useAccess().can('personal');
   const texts = schema.attributes.filter(({ type, computed, personal }) => type === 'TEXT' && !computed && (mayRead || !personal));
-  const addresses = texts.filter(({ name }) => /mail(.?address)?$/i.test(name));
-  return { addresses, all: [...new Set([...addresses, ...texts])] };
+  return texts.map(({ name }) => name).toSorted((a, b) => Number(b === email) - Number(a === email));
 }
 
 /** Has a preset find contacts by their address. A shop's new customers become contacts, and those who only got a mail do not. */
@@ -37,7 +37,7 @@ const visitorChoices = [
   { id: 'none', label: 'are not stored' },
 ];
 
-export function TrackingFields({ definition, onChange, hasEmail }: FieldsProps & { hasEmail: boolean }) {
+export function TrackingFields({ definition, onChange, email, hasEmail }: FieldsProps & { hasEmail: boolean }) {
   const { origins, anonymous = 'kept', address } = definition.options;
   const [sites, setSites] = useState(textsOf(origins).join('\n'));
   const isUsual = visitorChoices.some(({ id }) => id === anonymous);
@@ -63,7 +63,7 @@ export function TrackingFields({ definition, onChange, hasEmail }: FieldsProps &
       {(hasEmail || address !== undefined) && (
         <Checkbox
           isSelected={address !== undefined}
-          onChange={(isOn) => onChange(withSetting(definition, 'address', isOn ? 'email' : undefined))}
+          onChange={(isOn) => onChange(withSetting(definition, 'address', isOn ? quoteText(email) : undefined))}
         >
           A visitor who leaves an address becomes the contact who has it
         </Checkbox>
@@ -77,10 +77,10 @@ export function PresetFields({
   onContactChosen,
   ...fields
 }: FieldsProps & { isContactOpen: boolean; onContactChosen: () => void }) {
-  const { definition, onChange, schema } = fields;
+  const { definition, onChange, schema, email } = fields;
   const { provider } = definition;
   const names = useNames();
-  const { addresses } = useFindable(schema);
+  const findable = useFindable(schema, email);
   const contact = takenFor(definition, 'contact');
   const isMail = provider.family === 'mail';
   const byId = isMail
@@ -94,7 +94,7 @@ export function PresetFields({
     label: `${isMail ? 'its contact_id, or else by ' : ''}the attribute ${names.attribute(name)}`,
     description: provider.lacksAddresses ? 'Messages without an address are set aside until their customer is known.' : undefined,
   });
-  const attributes = [...new Set([...addresses.map(({ name }) => name), ...(contact?.by ? [contact.by] : [])])];
+  const attributes = [...new Set([...findable, ...(contact?.by ? [contact.by] : [])])];
   return (
     <>
       <TextField
@@ -131,9 +131,9 @@ function Creating({ definition, onChange }: FieldsProps) {
   );
 }
 
-export function WebhookFields({ definition, onChange, schema, isNew }: FieldsProps & { isNew: boolean }) {
+export function WebhookFields({ definition, onChange, schema, email, isNew }: FieldsProps & { isNew: boolean }) {
   const names = useNames();
-  const findable = useFindable(schema).all;
+  const findable = useFindable(schema, email);
   const [kind, setKind] = useState(definition.into === 'contacts' ? 'contacts' : 'events');
   const contact = takenFor(definition, 'contact');
   const keyField = (part: Part, label: string, description: string): ReactNode => {
@@ -183,16 +183,16 @@ export function WebhookFields({ definition, onChange, schema, isNew }: FieldsPro
           label="That field has"
           options={[
             { id: 'id', label: 'the id of a contact', description: 'An id that nobody has makes a new contact.' },
-            ...findable.map(({ name }) => ({ id: `:${name}`, label: `the ${names.attribute(name)} of a contact` })),
+            ...findable.map((name) => ({ id: `:${name}`, label: `the ${names.attribute(name)} of a contact` })),
           ]}
           value={contact.by ? `:${contact.by}` : 'id'}
           onChange={(id) => {
             const by = id === 'id' ? undefined : id.slice(1);
-            onChange(withCreating(withTaken(definition, 'contact', { key: contact.key, by }), by !== undefined && isAddress(by)));
+            onChange(withCreating(withTaken(definition, 'contact', { key: contact.key, by }), by === email));
           }}
         />
       )}
-      {contact?.by && isAddress(contact.by) && <Creating {...{ definition, onChange, schema }} />}
+      {contact?.by && <Creating {...{ definition, onChange, schema, email }} />}
       {isOfEvents && keyField('time', 'Field with the time', 'Without one, an event has the time of its arrival.')}
       {isOfEvents && keyField('event_id', 'Field with the id of the message', 'Without one, a message that is sent twice counts twice.')}
     </>

@@ -1,7 +1,8 @@
 import { useState } from 'react';
-import { quoteName, useAccess, useAction, useClient, useRefresh, useRemote, type Schema } from '../../../api';
+import { asRequestError, quoteName, useAccess, useAction, useClient, useRefresh, useRemote } from '../../../api';
+import type { RequestError, Schema } from '../../../api';
 import { Unchecked } from '../../../mail/Channels';
-import { Checkbox, CodeOnly, FormDialog, Plain, Statement, TextField } from '../../../ui';
+import { Checkbox, CodeOnly, ErrorNote, FormDialog, Notice, Plain, Statement, TextField } from '../../../ui';
 import { sourceStatement, takenFor, type Definition } from './definition';
 import { joiningOf } from './joining';
 import { PresetFields, TrackingFields, WebhookFields, byAddress, useFindable } from './SourceFields';
@@ -10,20 +11,26 @@ interface Props {
   initial: Definition;
   isNew: boolean;
   schema: Schema;
-  /** The answer to a creation has the key. */
-  onSaved: (name: string, message: string) => void;
+  /** The answer to a creation has the key. `uncopied` says why the earlier subscribers were not added. */
+  onSaved: (name: string, message: string, uncopied?: RequestError) => void;
   onClose: () => void;
 }
 
 /** Creates or changes a source. */
-export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) {
+export function SourceForm(props: Props) {
+  const remote = useRemote('address attributes', (client, signal) => client.addressAttributes(signal));
+  if (remote.data) return <Form {...props} addresses={remote.data} />;
+  return remote.error ? <ErrorNote error={remote.error} /> : null;
+}
+
+function Form({ initial, isNew, schema, addresses, onSaved, onClose }: Props & { addresses: Record<string, string | undefined> }) {
   const client = useClient();
   const refresh = useRefresh();
   const mayMask = useAccess().can('personal');
   const { provider } = initial;
-  const [address] = useFindable(schema).addresses;
-  const hasChoice = isNew && address !== undefined && (provider.family === 'mail' || provider.family === 'shop');
-  const [edited, setEdited] = useState(hasChoice && !provider.lacksAddresses ? byAddress(initial, address.name) : initial);
+  const email = addresses.email ?? 'email';
+  const hasChoice = useFindable(schema, email).includes(email) && isNew && (provider.family === 'mail' || provider.family === 'shop');
+  const [edited, setEdited] = useState(hasChoice && !provider.lacksAddresses ? byAddress(initial, email) : initial);
   const [secret, setSecret] = useState('');
   // Its own ids would make a second contact of everybody who is here under another id, and addresses would miss some of its messages.
   const [isContactOpen, setContactOpen] = useState(hasChoice && provider.lacksAddresses === true);
@@ -37,17 +44,35 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
   const isLacking = (wanted: string) => !schema.attributes.some(({ name }) => name === wanted);
   // A shop keeps the address in the attribute by which it finds contacts.
   const written = (provider.personal ?? []).filter((name) => name !== 'email' || !takenFor(edited, 'contact')?.by);
-  const masked = isNew && mayMask && schema.mode !== 'strict' ? written.filter(isLacking) : [];
+  const masked = isNew && mayMask && schema.mode !== 'strict' ? written.filter((name) => isLacking(addresses[name] ?? name)) : [];
   const save = useAction(async () => {
-    // They are made first, so that the first message finds their masks.
-    for (const name of masked) await client.query(`CREATE ATTRIBUTE IF NOT EXISTS ${quoteName(name)} TEXT PERSONAL`);
-    const { message = '' } = await client.query(statement, { params: setsSecret ? { secret: secret.trim() } : undefined });
-    for (const update of joining?.updates ?? []) await client.query(update);
-    onSaved(definition.name, message);
+    const made: string[] = [];
+    let message: string;
+    try {
+      // They are made first, so that the first message finds their masks.
+      for (const name of masked) {
+        await client.query(`CREATE ATTRIBUTE ${quoteName(name)} TEXT PERSONAL`);
+        made.push(name);
+      }
+      message = (await client.query(statement, { params: setsSecret ? { secret: secret.trim() } : undefined })).message ?? '';
+    } catch (error) {
+      // Without an answer, the source may be there and need them.
+      const isRefused = asRequestError(error).code !== 'UNREACHABLE';
+      for (const name of isRefused ? made : []) await client.query(`DROP ATTRIBUTE ${quoteName(name)}`);
+      if (!isRefused) refresh();
+      throw error;
+    }
+    let uncopied: RequestError | undefined;
+    try {
+      for (const update of joining?.updates ?? []) await client.query(update);
+    } catch (error) {
+      uncopied = asRequestError(error);
+    }
+    onSaved(definition.name, message, uncopied);
     refresh();
   });
 
-  const fields = { definition: edited, onChange: setEdited, schema };
+  const fields = { definition: edited, onChange: setEdited, schema, email };
   const lacksContact = provider.family === 'webhook' && isNew && !takenFor(edited, 'contact')?.key;
   const lacksTarget = provider.family !== 'tracking' && definition.into === '';
   return (
@@ -59,7 +84,7 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
       onClose={onClose}
     >
       {isNew && <TextField label="Name" autoFocus value={edited.name} onChange={(name) => setEdited({ ...edited, name })} />}
-      {provider.family === 'tracking' && <TrackingFields {...fields} hasEmail={masked.includes('email') || !isLacking('email')} />}
+      {provider.family === 'tracking' && <TrackingFields {...fields} hasEmail={masked.includes('email') || !isLacking(email)} />}
       {provider.family === 'webhook' && <WebhookFields {...fields} isNew={isNew} />}
       {(provider.family === 'mail' || provider.family === 'shop') && (
         <PresetFields {...fields} isContactOpen={isContactOpen} onContactChosen={() => setContactOpen(false)} />
@@ -85,5 +110,17 @@ export function SourceForm({ initial, isNew, schema, onSaved, onClose }: Props) 
         <Statement text={statement} />
       </CodeOnly>
     </FormDialog>
+  );
+}
+
+/** Says what is left undone after a source was saved. */
+export function Uncopied({ error }: { error: RequestError | undefined }) {
+  return (
+    error && (
+      <>
+        <Notice tone="warning">The source is saved, but those who have subscribed in the shop before were not added to the channel.</Notice>
+        <ErrorNote error={error} />
+      </>
+    )
   );
 }

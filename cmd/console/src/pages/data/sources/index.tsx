@@ -1,6 +1,6 @@
 import { Plus } from 'lucide-react';
 import { useState } from 'react';
-import { records, textOf, useAccess, useQuery, type Row, type Schema } from '../../../api';
+import { records, textOf, useAccess, useQuery, type RequestError, type Row, type Schema } from '../../../api';
 import { Card, Empty, LinkButton, Loaded, href, navigate } from '../../../ui';
 import { Tile } from '../Tile';
 import { Connect } from './Connect';
@@ -8,17 +8,17 @@ import { blankDefinition, definitionOf } from './definition';
 import { ConsentApart } from './joining';
 import { providerNamed, providers } from './providers';
 import { Source } from './Source';
-import { SourceForm } from './SourceForm';
+import { SourceForm, Uncopied } from './SourceForm';
 import { connectLink, keyIn, listLink, showSources } from './sources';
 
 /** The sources of the base. The path is empty, new with a provider or without, or connect with the name of a source. */
 export function Sources({ schema, path: [view, name] }: { schema: Schema; path: string[] }) {
   const mayChange = useAccess().can('define', 'ingest');
   // A key is shown once. It is kept here alone, and never in the address.
-  const [given, setGiven] = useState<{ source: string; key?: string }>();
+  const [given, setGiven] = useState<{ source: string; key?: string; uncopied?: RequestError }>();
   const remote = useQuery(showSources, { everyMs: view === 'connect' ? 1000 : 3000 });
-  const onCreated = (source: string, message: string) => {
-    setGiven({ source, key: keyIn(message) });
+  const onCreated = (source: string, message: string, uncopied?: RequestError) => {
+    setGiven({ source, key: keyIn(message), uncopied });
     navigate(connectLink(source), { replace: true });
   };
   return (
@@ -30,7 +30,12 @@ export function Sources({ schema, path: [view, name] }: { schema: Schema; path: 
         if (connected && definition) {
           const onKey = (key?: string) => setGiven({ source: definition.name, key });
           const sourceKey = given?.source === definition.name ? given.key : undefined;
-          return <Connect key={definition.name} row={connected} {...{ definition, sourceKey, onKey, schema }} />;
+          return (
+            <>
+              <Uncopied error={given?.source === definition.name ? given.uncopied : undefined} />
+              <Connect key={definition.name} row={connected} {...{ definition, sourceKey, onKey, schema }} />
+            </>
+          );
         }
         if (view === 'connect' && remote.pending) return null;
         if (mayChange && (view === 'new' || rows.length === 0))
@@ -77,7 +82,7 @@ interface GalleryProps {
   rows: Row[];
   chosen?: string;
   schema: Schema;
-  onCreated: (name: string, message: string) => void;
+  onCreated: (name: string, message: string, uncopied?: RequestError) => void;
 }
 
 function Gallery({ rows, chosen, schema, onCreated }: GalleryProps) {
