@@ -87,7 +87,7 @@ func conforms(req *http.Request, got reply) error {
 func TestSchemasKeepTheirNames(t *testing.T) {
 	const released = `
 		ApiPrepared ApiSegmentResult Asked BackupRequest BackupResult CatalogLoad CatalogLoadChange Checked CompleteCandidate
-		CompleteRequest CompleteResult Condition ContactSegments Deletion FieldsOf FitRequest Health IngestMatch IntakeResult
+		CompleteRequest CompleteResult Condition ContactSegments Deletion FieldsOf FitRequest Health IngestFormerHolder IngestMatch IntakeResult
 		IntakeRowError IntakeSought IntakeTyped LookupOf Membership Memberships MembershipsRequest MergeRequest MergeResult Message
 		NamedType NodeGroupStatus NodeNodeStatus NodeOperation NodeReplicaStatus NodeStatus OpenLoadRequest PlainError Problem
 		ProblemDetails SchemaForm SchemaInWords SchemaType SchemaWords StoreBackupRequest StoreBackupResult Table ThingsListResult

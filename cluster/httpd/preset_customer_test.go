@@ -159,9 +159,13 @@ func TestOneAddressBecomesOneContact(t *testing.T) {
 	p.is("SELECT count(*) FROM contacts", "21")
 	p.is("SELECT count(*) FROM contacts WHERE seen AND DID answer AND DID purchase_checkouts AND email_consent = 'subscribed'", "20")
 
-	// An address that its contact has given up is free again.
+	// An address that its contact has given up is free again, for the records from then on.
 	p.must("shop", "UPDATE contacts SET email = 'other@example.com' WHERE email = 'p0@example.com'")
 	p.shopify(2, "customers/create", consentOf(9, "p0@example.com", "subscribed"))
+	p.is("SELECT count(*) FROM contacts WHERE email = 'p0@example.com'", "0")
+	later := int(time.Now().Unix()) - firstSecond + 1
+	p.ahead.Store(2000)
+	p.shopify(later, "customers/update", consentOf(9, "p0@example.com", "subscribed"))
 	p.is("SELECT id FROM contacts WHERE email = 'p0@example.com'", "9")
 }
 

@@ -163,7 +163,7 @@ func (w *Writer) WithAddressAttributes(ctx context.Context, stmt *ast.CreateSour
 	for _, field := range addressFields {
 		attribute := byField[field]
 		makesSecond := slices.ContainsFunc(written, func(a customerAttribute) bool { return a.name == field })
-		isListed := assigns(stmt.Copy(), field) || assigns(stmt.Copy(), attribute)
+		isListed := assigns(stmt.Copy(), field) || assigns(stmt.Copy(), attribute) || d.FindsBy == field
 		if attribute != "" && makesSecond && !isListed {
 			extended.Map = append(slices.Clip(extended.Map),
 				ast.Assign{Name: nameOf(attribute), X: new(nameOf(field))}, ast.Assign{Name: nameOf(field), X: &ast.Literal{Kind: ast.LitNull}})

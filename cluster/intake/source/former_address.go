@@ -123,7 +123,9 @@ func (w *presetWrite) lookUpFormerHolders(ctx context.Context) error {
 	for i, h := range holders {
 		if msg := unknown[i]; h.ID != "" {
 			msg.Owner, msg.Customer = h.ID, ""
+			rows := len(msg.Rows)
 			msg.Rows = slices.DeleteFunc(msg.Rows, func(r preset.Row) bool { return w.Targets[r.Target].Kind == preset.Contacts })
+			w.counts.Outdated += uint64(rows - len(msg.Rows))
 			msg.Choices = slices.DeleteFunc(msg.Choices, func(c preset.Choice) bool { return !c.Refuses() })
 		}
 	}
