@@ -11,11 +11,19 @@ import type { Warning } from './types';
  */
 export type Settling = 'repeat' | ((client: Client) => Promise<boolean>);
 
+/** Something that a change needs in the base beforehand. It sends nothing, and is taken back if the change is not made. */
+export interface Declaration {
+  statements: string[];
+  /** Takes back all of them, or as many as have run. Undefined if nothing can. */
+  undo?: string;
+  /** Tells the user what is left, unless it is taken back. */
+  leftover: string;
+}
+
 export interface Change {
   statement: string;
   params?: Params;
-  /** Statements that declare what it needs, and send nothing. */
-  declarations?: string[];
+  declarations?: Declaration[];
   /** Throws if what the user has confirmed no longer holds. */
   check?: (client: Client) => Promise<void>;
   /** Gets each warning of the statement, and says whether it shows that itself. */
@@ -42,9 +50,16 @@ function isLost(thrown: unknown): boolean {
   return code === 'UNREACHABLE' || reason === 'OUTCOME_UNKNOWN';
 }
 
-async function send(client: Client, { statement, params, declarations = [], check, takesWarning }: Change): Promise<void> {
+/** Notes in `made` each declaration that the server has begun to store. */
+async function send(client: Client, change: Change, made = new Set<Declaration>()): Promise<void> {
+  const { statement, params, declarations = [], check, takesWarning } = change;
   await check?.(client);
-  for (const declaration of declarations) await client.query(declaration);
+  for (const declaration of declarations) {
+    for (const part of declaration.statements) {
+      await client.query(part);
+      made.add(declaration);
+    }
+  }
   await (takesWarning ? client.withholding(takesWarning) : client).query(statement, { params });
 }
 
@@ -62,6 +77,19 @@ async function hasTakenEffect(client: Client, change: Change, isWanted: () => bo
   }
 }
 
+/** Takes back the declarations of a change that has failed, the last one first. Returns its error, which then says what is left. */
+async function takeBack(client: Client, made: Set<Declaration>, error: RequestError): Promise<RequestError> {
+  const leftovers: string[] = [];
+  for (const { undo, leftover } of [...made].reverse()) {
+    if (undo === undefined) leftovers.push(leftover);
+    else await client.query(undo).catch(() => leftovers.push(leftover));
+  }
+  if (leftovers.length === 0) return error;
+  const telling = <T extends { message: string }>(said: T): T => ({ ...said, message: [said.message, ...leftovers].join('; ') });
+  const { plain } = error.problem;
+  return new RequestError({ ...telling(error.problem), plain: plain && telling(plain) });
+}
+
 /** Runs a change, and renews the page after it, whether it was made or refused. */
 export function useChange(change: Change, onDone?: () => void): Action<[]> {
   const [client, refresh] = [useClient(), useRefresh()];
@@ -74,13 +102,15 @@ export function useChange(change: Change, onDone?: () => void): Action<[]> {
     };
   }, []);
   const action = useAction(async () => {
+    const made = new Set<Declaration>();
     try {
-      await send(client, change);
+      await send(client, change, made);
     } catch (thrown) {
-      if (!isLost(thrown)) throw thrown;
+      if (!isLost(thrown)) throw await takeBack(client, made, asRequestError(thrown));
       setSettling(true);
       const isDone = await hasTakenEffect(client, change, () => isShown.current);
-      if (!isDone) throw notDone;
+      // Once the dialog is closed, nobody has asked whether the change was made.
+      if (!isDone) throw isShown.current ? await takeBack(client, made, notDone) : notDone;
     } finally {
       setSettling(false);
       refresh();

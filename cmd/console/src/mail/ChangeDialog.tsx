@@ -15,7 +15,7 @@ export function ChangeDialog({ change, onDone, children, ...dialog }: Props) {
     <FormDialog {...dialog} action={action}>
       {children}
       <CodeOnly>
-        <Statement text={[...(change.declarations ?? []), change.statement].join(';\n')} />
+        <Statement text={[...(change.declarations ?? []).flatMap(({ statements }) => statements), change.statement].join(';\n')} />
       </CodeOnly>
     </FormDialog>
   );

@@ -1,10 +1,22 @@
 import { useRef, useState } from 'react';
-import { quoteName, quoteText, textOf, useQuery, useRemote, type Change, type Client, type Schema, type Warning } from '../api';
+import {
+  quoteName,
+  quoteText,
+  textOf,
+  useQuery,
+  useRemote,
+  type Change,
+  type Client,
+  type Declaration,
+  type Schema,
+  type Warning,
+} from '../api';
 import { Dialog, Loaded, Notice, Plain, Select, TextField, formatCount, formatNumber, useNames } from '../ui';
+import { Agreeing } from './Agreeing';
 import { CarryOver, asksToCarryOver } from './CarryOver';
 import { ChangeDialog } from './ChangeDialog';
 import { channelNamed, loadChannels, type Channel } from './channels';
-import { agreeing, firstStore, hasNotRefused, needsNoConsent, ownAttributeOf } from './consent';
+import { agreeing, firstStore, hasNotRefused, needsNoConsent, ownAttributeOf, type Everybody } from './consent';
 import { ConsentFields, consentText, type Consent } from './ConsentFields';
 import { GuardSwitch, SendingHours } from './GuardSwitch';
 import { QuotaInput, including } from './inputs';
@@ -30,13 +42,17 @@ const getsSecret = ({ url }: Draft, stored?: Channel) => url.startsWith('http') 
 
 const nameOf = ({ name }: Draft) => name.trim().toLowerCase();
 
-/** Where "everybody here has agreed" is stored, and of whom it is said. */
-interface Everybody {
-  attribute: string;
-  where: string;
+/** Creates and fills a new attribute. Nothing reads it before the channel is saved. */
+function declarationOf(everybody: Everybody): Declaration {
+  const name = quoteName(everybody.attribute);
+  return {
+    statements: [`CREATE ATTRIBUTE ${name} BOOL`, agreeing(everybody)],
+    undo: `DROP ATTRIBUTE ${name}`,
+    leftover: `the attribute “${everybody.attribute}” was created all the same, and no channel reads it`,
+  };
 }
 
-function changeOf(draft: Draft, secret: string, { attribute, where }: Everybody, stored?: Channel): Change {
+function changeOf(draft: Draft, secret: string, everybody: Everybody, stored?: Channel): Change {
   const { url, headerName, headerValue } = draft;
   const name = quoteName(nameOf(draft));
   const isSigned = getsSecret(draft, stored);
@@ -45,20 +61,27 @@ function changeOf(draft: Draft, secret: string, { attribute, where }: Everybody,
     ...(isSigned && { secret: '$secret' }),
     ...(headerValue && { headers: `(${quoteText(headerName)} = $header)` }),
   };
-  const lines = [
-    `${stored ? 'ALTER' : 'CREATE'} CHANNEL ${name} ADDRESS ${quoteName(draft.address)} CONSENT (${consentText(draft.consent, attribute)})`,
-    ...(url ? [`${url.startsWith('kafka:') ? 'PRODUCE' : 'POST'} $url`] : []),
-    ...(stored ? differences(stored.options, options) : clause('WITH', assignments(options))),
-  ];
-  const exists = async (client: Client) => channelNamed(await loadChannels(client), name) !== undefined;
-  const readsAttribute = async (client: Client) => unquote(channelNamed(await loadChannels(client), name)?.consent ?? '') === attribute;
-  const isOfEverybody = draft.consent.kind === 'everybody';
+  const statementOf = (consent: string, ...manner: string[]) =>
+    [
+      `${stored ? 'ALTER' : 'CREATE'} CHANNEL ${name} ADDRESS ${quoteName(draft.address)} CONSENT (${consent})`,
+      ...(url ? [`${url.startsWith('kafka:') ? 'PRODUCE' : 'POST'} $url`] : []),
+      ...(stored ? differences(stored.options, options) : []),
+      ...clause('WITH', [...(stored ? [] : assignments(options)), ...manner]),
+    ].join('\n');
+  const params = { ...(url && { url }), ...(isSigned && { secret }), ...(headerValue && { header: headerValue }) };
+  const statement = statementOf(consentText(draft.consent, everybody.attribute));
+  const saved = async (client: Client) => channelNamed(await loadChannels(client), name);
+  if (draft.consent.kind !== 'everybody' || everybody.isStored) {
+    // SHOW CHANNELS keeps the URL and the headers secret, so only a repeat makes sure of a change.
+    return { statement, params, settle: stored ? 'repeat' : async (client) => (await saved(client)) !== undefined };
+  }
   return {
-    declarations: isOfEverybody ? agreeing(attribute, where) : [],
-    statement: lines.join('\n'),
-    params: { ...(url && { url }), ...(isSigned && { secret }), ...(headerValue && { header: headerValue }) },
-    // SHOW CHANNELS keeps the URL and the headers secret, so only a repeat makes sure of a change. But a later "everybody" is other people.
-    settle: isOfEverybody ? readsAttribute : stored ? 'repeat' : exists,
+    statement,
+    params,
+    // A mistake in the form is found before any contact is written.
+    check: async (client) => void (await client.withholding(() => true).query(statementOf('TRUE', 'dry_run'), { params })),
+    declarations: [declarationOf(everybody)],
+    settle: async (client) => unquote((await saved(client))?.consent ?? '') === everybody.attribute,
   };
 }
 
@@ -117,15 +140,21 @@ function Form({ stored, isFirst, consent, schema, channels, onClose }: Props & O
   const [secret] = useState(newSecret);
   const refusedElsewhere = useRef<Warning[]>([]);
   // The dialogs that are still to be shown once the channel is saved.
-  const [remaining, setRemaining] = useState<(Warning | 'secret')[]>([]);
+  const [remaining, setRemaining] = useState<(Warning | Everybody | 'secret')[]>([]);
   const set = (changes: Partial<Draft>) => setDraft({ ...draft, ...changes });
   const attribute = ownAttributeOf(nameOf(draft), channels, schema);
-  const everybody = { attribute, where: draft.address && hasNotRefused(draft.address, attribute, channels, schema) };
+  const everybody = {
+    attribute,
+    where: draft.address && hasNotRefused(draft.address, attribute, channels, schema),
+    isStored: attributes.some(({ name }) => name === attribute),
+  };
   const condition = consentText(draft.consent, attribute);
   const counted = draft.consent.kind === 'everybody' ? everybody.where : draft.consent.kind === 'service' ? '' : condition;
   const agreed = useQuery(counted ? `SELECT count(*) FILTER (WHERE ${counted}) AS agreed, count(*) FROM contacts` : null);
   const show = (dialogs: typeof remaining) => (dialogs.length > 0 ? setRemaining(dialogs) : onClose());
-  const finish = () => show([...(getsSecret(draft, stored) ? ['secret' as const] : []), ...refusedElsewhere.current]);
+  const agreesLater = draft.consent.kind === 'everybody' && everybody.isStored;
+  const finish = () =>
+    show([...(agreesLater ? [everybody] : []), ...(getsSecret(draft, stored) ? ['secret' as const] : []), ...refusedElsewhere.current]);
   const takesWarning = (warning: Warning) => {
     const isTaken = asksToCarryOver(warning);
     if (isTaken) refusedElsewhere.current.push(warning);
@@ -133,6 +162,7 @@ function Form({ stored, isFirst, consent, schema, channels, onClose }: Props & O
   };
   const [next, ...later] = remaining;
   if (next === 'secret') return <SecretDialog title="The channel is ready" secret={secret} onClose={() => show(later)} />;
+  if (next && 'where' in next) return <Agreeing everybody={next} onClose={() => show(later)} />;
   if (next) return <CarryOver key={next.message} warning={next} onClose={() => show(later)} />;
 
   const addresses = attributes

@@ -15,8 +15,8 @@ export interface Campaign {
 export async function loadCampaigns(client: Client, signal?: AbortSignal): Promise<Campaign[]> {
   const answer = await client.query('SHOW CAMPAIGNS', { signal });
   const columns = answer.columns.map(({ name }) => name);
-  // Each column behind the audience is an option, so those without a control survive an edit.
-  const options = columns.slice(columns.indexOf('audience') + 1);
+  // Each column between these two is an option, so those without a control survive an edit.
+  const options = columns.slice(columns.indexOf('audience') + 1, columns.indexOf('held_back_by'));
   return records(answer).map((row) => ({
     name: textOf(row.campaign),
     state: textOf(row.state),

@@ -37,10 +37,15 @@ export function storeOf({ consent }: Channel, schema: Schema): ConsentStore | un
 
 export const needsNoConsent = ({ consent }: Channel): boolean => consent === 'TRUE';
 
-/** Returns an attribute for a channel's own consent. No other channel reads it, since that one would get the new subscribers too. */
+/**
+ * Returns an attribute for a channel's own consent. No other channel reads it, since that one would get the new subscribers too. A stored
+ * channel keeps its attribute or gets a new one, which can be filled before the channel reads it.
+ */
 export function ownAttributeOf(channel: string, all: Channel[], schema: Schema): string {
+  const stored = all.find(({ name }) => name === channel);
+  const mayExist = (wanted: string) => !stored || unquote(stored.consent) === wanted;
   const isFree = (wanted: string) =>
-    !schema.attributes.some(({ name, type, computed }) => name === wanted && (type !== 'BOOL' || computed)) &&
+    !schema.attributes.some(({ name, type, computed }) => name === wanted && (type !== 'BOOL' || computed || !mayExist(wanted))) &&
     !all.some(({ name, consent }) => name !== channel && consent.includes(wanted));
   let attribute = `agreed_to_${channel}`;
   for (let number = 2; !isFree(attribute); number++) attribute = `agreed_to_${channel}_${number}`;
@@ -55,8 +60,16 @@ export function hasNotRefused(address: string, attribute: string, all: Channel[]
   return [`${quoteName(address)} IS NOT NULL`, ...[...consents].map((consent) => `(${consent}) IS NOT FALSE`)].join(' AND ');
 }
 
-/** The statements that record that the contacts who meet a condition today have agreed. */
-export function agreeing(attribute: string, where: string): string[] {
-  const name = quoteName(attribute);
-  return [`CREATE ATTRIBUTE IF NOT EXISTS ${name} BOOL`, `UPDATE contacts SET ${name} = TRUE WHERE ${name} IS NULL AND ${where}`];
+/** Where "everybody here has agreed" is stored, and of whom it is said. */
+export interface Everybody {
+  attribute: string;
+  where: string;
+  /** The attribute has earlier answers, so a write to it cannot be taken back. */
+  isStored: boolean;
 }
+
+/** The condition for those of them who have no answer yet. */
+export const unanswered = ({ attribute, where }: Everybody): string => `${quoteName(attribute)} IS NULL AND ${where}`;
+
+export const agreeing = (everybody: Everybody): string =>
+  `UPDATE contacts SET ${quoteName(everybody.attribute)} = TRUE WHERE ${unanswered(everybody)}`;

@@ -106,7 +106,7 @@ const counters = {
   failed: 'Failed',
 };
 
-function Progress({ campaign: { name, options, row } }: { campaign: Campaign }) {
+function Progress({ campaign: { name, state, options, row } }: { campaign: Campaign }) {
   const [zone, mayDefine] = [useZone(), useAccess().can('define')];
   const shown = { ...counters, ...(options.fallback && { fallback_sent: 'Fall-back' }) };
   const dues = new Set([row.first_due, row.last_due].map((due) => formatTime(textOf(due), zone).slice(0, 16)));
@@ -119,9 +119,10 @@ function Progress({ campaign: { name, options, row } }: { campaign: Campaign }) 
   return (
     <Card title="Delivery" statement={`SHOW CAMPAIGN ${quoteName(name)}`}>
       <Figures figures={Object.entries(shown).map(([column, label]) => ({ label, value: formatNumber(textOf(row[column])) || '–' }))} />
-      {row.first_due && (
+      {state === 'cancelled' && <p>It was cancelled, so nothing more goes out.</p>}
+      {row.first_due && state !== 'cancelled' && (
         <p>
-          Due {[...dues].join(' to ')} ({zone}).
+          {state === 'done' ? 'It was due' : 'Due'} {[...dues].join(' to ')} ({zone}).
         </p>
       )}
       {row.last_error && <Notice tone="warning">Last problem: {sentence(textOf(row.last_error))}</Notice>}

@@ -1,6 +1,6 @@
 import { useState } from 'react';
 import { quoteName, quoteText, textOf, useAccess, useChange, useQuery, useRemote, useSchema } from '../../api';
-import { useCampaigns, type Campaign } from '../../mail/campaigns';
+import { isUnderWay, useCampaigns, type Campaign } from '../../mail/campaigns';
 import { ConsentQuestion } from '../../mail/Channels';
 import { channelOptions, onlyChannel, useChannels, type Channel } from '../../mail/channels';
 import { ConditionRows } from '../../mail/ConditionRows';
@@ -12,7 +12,7 @@ import { Problems } from '../../mail/Problems';
 import { areFinished } from '../../mail/rows';
 import { listItems, unquote } from '../../mail/text';
 import { useUnsaved } from '../../mail/unsaved';
-import { Button, Card, Checkbox, ContactsLink, ErrorNote, Loaded, Page, Select, TextField } from '../../ui';
+import { Button, Card, Checkbox, ContactsLink, ErrorNote, Loaded, Page, Plain, Select, TextField } from '../../ui';
 import { formatNumber, href, navigate, useNames, useRoute, type Option } from '../../ui';
 import { useSegmentOptions } from '../../ui/segments';
 import { ConsentApart } from '../data/sources/joining';
@@ -22,22 +22,22 @@ import { VariantFields } from './VariantFields';
 
 /** The form of the draft `name`, or of a new campaign. */
 export function Editor({ name }: { name?: string }) {
-  const [{ params }, channels] = [useRoute(), useChannels()];
+  const [{ params }, channels, campaigns] = [useRoute(), useChannels(), useCampaigns()];
   const opened = useRemote('draft', (client, signal) => openDraft(client, name, params, signal));
   return (
     <Page title={name === undefined ? 'New campaign' : `Edit ${name}`} parent={{ label: 'Campaigns', href: href(['campaigns']) }}>
       <ConsentQuestion />
       <ConsentApart hasLink />
-      {opened.data && channels.data ? (
-        <Form {...opened.data} channels={channels.data} />
+      {opened.data && channels.data && campaigns.data ? (
+        <Form {...opened.data} channels={channels.data} campaigns={campaigns.data} />
       ) : (
-        <Loaded<unknown> remote={opened.data ? channels : opened}>{() => null}</Loaded>
+        <Loaded<unknown> remote={[opened, channels].find(({ data }) => !data) ?? campaigns}>{() => null}</Loaded>
       )}
     </Page>
   );
 }
 
-function Form({ channels, ...opened }: { draft: Draft; stored?: Campaign; channels: Channel[] }) {
+function Form({ channels, campaigns, ...opened }: { draft: Draft; stored?: Campaign; channels: Channel[]; campaigns: Campaign[] }) {
   // A change is measured against what the form began with, even if the page is renewed.
   const [stored] = useState(opened.stored);
   const { value: typed, onChange, forget } = useUnsaved(stored?.version ?? '', opened.draft);
@@ -49,13 +49,13 @@ function Form({ channels, ...opened }: { draft: Draft; stored?: Campaign; channe
     forget();
     navigate(to, { replace: true });
   };
-  const change = saving(draft, stored);
+  const change = saving(draft, stored, campaigns);
   const save = useChange(change, () => leave(campaignLink(draft.name.trim())));
   return (
     <div className="with-side trigger-form">
       <div className="stack">
         <Card title="Who gets it">
-          <Audience isNew={!stored} value={draft} onChange={onChange} />
+          <Audience isNew={!stored} campaigns={campaigns} value={draft} onChange={onChange} />
           <VariantFields {...options} />
           <HoldOutField {...options} />
         </Card>
@@ -69,7 +69,7 @@ function Form({ channels, ...opened }: { draft: Draft; stored?: Campaign; channe
         </Card>
       </div>
       <Card title="As of now" className="in-view" statement={change.statement}>
-        {draft.segment !== '' && areFinished(draft.onlyIf) && <Numbers draft={draft} />}
+        {draft.segment !== '' && areFinished(draft.onlyIf) && <Numbers draft={draft} audience={audienceOf(draft, campaigns)} />}
         <p className="muted">Saving sends nothing. You review the draft next.</p>
         {wasRefused && <Problems problems={problems} />}
         {save.error && <ErrorNote error={save.error} />}
@@ -84,9 +84,9 @@ function Form({ channels, ...opened }: { draft: Draft; stored?: Campaign; channe
   );
 }
 
-function Audience({ isNew, value: draft, onChange }: Editing<Draft> & { isNew: boolean }) {
+function Audience({ isNew, campaigns, value: draft, onChange }: Editing<Draft> & { isNew: boolean; campaigns: Campaign[] }) {
   const segments = useSegmentOptions().data ?? [];
-  const sent = (useCampaigns().data ?? []).flatMap(({ name, row }) => (row.sent_at ? { id: name, label: name } : []));
+  const sent = campaigns.flatMap(({ name, row }) => (row.sent_at ? { id: name, label: name } : []));
   const others = segments.filter(({ id }) => id !== draft.segment);
   const set = (changes: Partial<Draft>) => onChange({ ...draft, ...changes });
   const several = (key: 'alsoTo' | 'notTo' | 'without', title: string, label: string, options: Option[]) =>
@@ -117,8 +117,16 @@ function Audience({ isNew, value: draft, onChange }: Editing<Draft> & { isNew: b
       <div className="row fields">
         {draft.segment !== everybody && several('alsoTo', 'Also send to', 'Include more', others)}
         {several('notTo', 'Do not send to', 'Exclude some', others)}
-        {several('without', 'Leave out the contacts of', 'Add a campaign', sent)}
+        {several('without', 'Leave out those who got', 'Add a campaign', sent)}
       </div>
+      {campaigns.some((one) => draft.without.includes(one.name) && isUnderWay(one)) && (
+        <p className="muted small">A campaign that has not ended counts with all its recipients, even those whose mail still waits.</p>
+      )}
+      {draft.restOf && (
+        <p className="muted small">
+          <Plain>{`It goes to those who were not in the test “${draft.restOf}”.`}</Plain>
+        </p>
+      )}
       <ConditionRows label="Only contacts who match" value={draft.onlyIf} onChange={(onlyIf) => set({ onlyIf })} />
     </>
   );
@@ -190,8 +198,7 @@ function Delivery({ channels, value: options, onChange }: Editing<Options> & { c
   );
 }
 
-function Numbers({ draft }: { draft: Draft }) {
-  const audience = audienceOf(draft);
+function Numbers({ draft, audience }: { draft: Draft; audience: string }) {
   const reachable = [draft.options.channel, draft.options.fallback]
     .flatMap((channel) => (channel ? `REACHABLE BY ${channel}` : []))
     .join(' OR ');

@@ -2,7 +2,7 @@
 import { RequestError, quoteName, quoteText, type Change, type Client } from '../../api';
 import * as blank from '../../builder/model/blank';
 import type { Group } from '../../builder/model/draft';
-import { campaignIs, loadCampaigns, type Campaign } from '../../mail/campaigns';
+import { campaignIs, isUnderWay, loadCampaigns, type Campaign } from '../../mail/campaigns';
 import { assignments, clause, withOptions, type Options } from '../../mail/options';
 import { areFinished, conditionOf, rowsOf } from '../../mail/rows';
 import { allOf, outline, terms } from '../../mail/text';
@@ -18,8 +18,10 @@ export interface Draft {
   alsoTo: string[];
   notTo: string[];
   onlyIf: Group;
-  /** The campaigns whose contacts are left out, held out or not. */
+  /** The campaigns whose recipients are left out. */
   without: string[];
+  /** The A/B test whose rest it goes to. */
+  restOf?: string;
   options: Options;
 }
 
@@ -56,15 +58,31 @@ export async function openDraft(
   if (winner === null)
     return { draft: { ...draft, name: `${draft.name} (copy)`, options: withOptions(draft.options, { at: draft.options.at && noTime }) } };
   const options = withOptions(withoutTiming(draft.options), { split: undefined, variant: quoteText(winner) });
-  return { draft: { ...draft, name: `${draft.name} (rest)`, without: [draft.name], options } };
+  return { draft: { ...draft, name: `${draft.name} (rest)`, restOf: draft.name, options } };
 }
 
-export function audienceOf({ segment, alsoTo, notTo, onlyIf, without }: Draft): string {
+const notPlanned = ({ name }: Campaign, ...tests: string[]) =>
+  `DID NOT campaign_plan[${[`campaign = ${quoteText(name)}`, ...tests].join(' AND ')}]`;
+
+/** Leaves out those who got a campaign, or are still to get it. One that was only listed for an export has no mails to go by. */
+function withoutRecipients(campaign: Campaign): string {
+  const { name, state, options, row } = campaign;
+  const wasOnlyListed = state === 'done' && [row.sent, row.held_back, row.failed].every((count) => count === '0');
+  if (isUnderWay(campaign) || wasOnlyListed) return notPlanned(campaign, 'NOT held');
+  return `DID NOT ${options.record ?? 'sent'}[campaign = ${quoteText(name)}]`;
+}
+
+/** The hold-out of a test is not among its rest. Those whom a cancellation has kept from their mail are. */
+const withoutTested = (test: Campaign): string[] =>
+  test.state === 'cancelled' ? [withoutRecipients(test), notPlanned(test, 'held')] : [notPlanned(test)];
+
+export function audienceOf({ segment, alsoTo, notTo, onlyIf, without, restOf }: Draft, campaigns: Campaign[]): string {
   const required = [
     segment === everybody ? '' : [segment, ...alsoTo].map((one) => `IN SEGMENT ${one}`).join(' OR '),
     ...notTo.map((one) => `NOT IN SEGMENT ${one}`),
     conditionOf(onlyIf),
-    ...without.map((name) => `DID NOT campaign_plan[campaign = ${quoteText(name)}]`),
+    ...campaigns.filter(({ name }) => without.includes(name)).map(withoutRecipients),
+    ...campaigns.filter(({ name }) => name === restOf).flatMap(withoutTested),
   ];
   return allOf(required.filter((term) => term !== '')) || 'TRUE';
 }
@@ -80,12 +98,12 @@ export function problemsOf({ name, segment, onlyIf, options }: Draft): string[] 
   return [...problems.filter((problem) => problem !== false), ...problemsOfTiming(options)];
 }
 
-export function saving(draft: Draft, stored: Campaign | undefined): Change {
+export function saving(draft: Draft, stored: Campaign | undefined, campaigns: Campaign[]): Change {
   const name = draft.name.trim();
   const options = assignments(withOptions(draft.options, { if_version: stored?.version }));
   return {
     statement: [
-      `CREATE ${stored ? 'OR REPLACE ' : ''}CAMPAIGN ${quoteName(name)} FOR ${audienceOf(draft)}`,
+      `CREATE ${stored ? 'OR REPLACE ' : ''}CAMPAIGN ${quoteName(name)} FOR ${audienceOf(draft, campaigns)}`,
       ...clause('WITH', options),
     ].join('\n'),
     settle: stored ? campaignIs(name, ({ version }) => version !== stored.version) : 'repeat',

@@ -12,7 +12,7 @@ import { followsChannel, triggerLink, type Definition } from '../../mail/trigger
 import { useUnsaved } from '../../mail/unsaved';
 import { Button, Card, Loaded, Page, TextField, formatTime, href, navigate, useRoute } from '../../ui';
 import { ChannelField } from './ChannelField';
-import { firstConditions, whereOf } from './conditions';
+import { firstConditions, firstGuards, whereOf } from './conditions';
 import { alteration, fieldsOf, newDraft, onEvent, problemsOf, type Draft } from './draft';
 import { useFieldOffers } from './fields';
 import { Frequency, Safety, Timing } from './GuardFields';
@@ -40,12 +40,13 @@ export function NewTrigger() {
   const repeats = params.has('repeats');
   const onSegment = { kind: 'segment', segment: params.get('segment') ?? '', direction: 'entered' } as const;
   const on = repeats ? onSchedule(usualSchedule) : event === null ? onSegment : onEvent(event);
+  const purchases = purchasesOf(roles.data);
   // Without a record there are no results.
   const options: Options = {
     ...(mayRecord && event !== usualRecord && { record: usualRecord }),
     ...(repeats && scheduleGuards),
+    ...firstGuards(on, purchases),
   };
-  const purchases = purchasesOf(roles.data);
   const conditions = firstConditions(on, purchases);
   return (
     <Page title="New trigger" parent={{ label: 'Triggers', href: href(['triggers']) }}>

@@ -2,7 +2,7 @@ import { quoteName, useAccess, useChange, useSchema } from '../../api';
 import { Report as ServerReport } from '../../mail/Report';
 import { typeOf } from '../../mail/roles';
 import { unquote } from '../../mail/text';
-import type { Definition, Stored } from '../../mail/triggers';
+import { triggerIs, type Definition, type Stored } from '../../mail/triggers';
 import { useRising } from '../../mail/useRising';
 import { Button, Card, Empty, ErrorNote } from '../../ui';
 import { Aftermath } from './Aftermath';
@@ -31,11 +31,15 @@ export function Report({ trigger: { definition, delivered } }: { trigger: Stored
   );
 }
 
-function Unrecorded({ definition: { name, on, options } }: { definition: Definition }) {
+function Unrecorded({ definition: { name, on, options, version } }: { definition: Definition }) {
   const mayRecord = useAccess().can('define', 'export', 'ingest');
   const { record = usualRecord } = options;
   const declarations = recordDeclarations({ record }, useSchema().data);
-  const change = useChange({ declarations, statement: `ALTER TRIGGER ${quoteName(name)} SET (record = ${record})`, settle: 'repeat' });
+  const change = useChange({
+    declarations,
+    statement: `ALTER TRIGGER ${quoteName(name)} SET (record = ${record})`,
+    settle: triggerIs(name, ({ definition }) => definition.version !== version),
+  });
   if (on.kind === 'segment' && on.direction === 'both') return null;
   return (
     <Card title="Results">

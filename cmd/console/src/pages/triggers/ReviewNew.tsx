@@ -47,7 +47,7 @@ export function ReviewNew({ draft, preparation, ignoresConsent, onSaved, onClose
   );
   const change = {
     ...creation(final, { paused: testsFirst, secret }),
-    declarations: [...ofRecords, ...(preparation?.statements ?? [])],
+    declarations: [...ofRecords, ...(preparation?.declarations ?? [])],
     settle: triggerIs(name, () => true),
   };
   const afterSecret = testsFirst ? () => setStep('test') : onSaved;

@@ -7,7 +7,7 @@ import { DurationInput, RemoveButton, Several, including, type Editing } from '.
 import { withOptions, type Options } from '../../mail/options';
 import type { Made, OnEvent } from '../../mail/triggers';
 import { Card, CodeOnly, Notice, Plain, Select, Sentence, TextField, useNames } from '../../ui';
-import { firstConditions, noConditions, type Conditions } from './conditions';
+import { firstConditions, firstGuards, noConditions, type Conditions } from './conditions';
 import { onEvent, type Draft } from './draft';
 import { useFieldOffers } from './fields';
 import { birthdaysOf } from './occasions';
@@ -47,8 +47,8 @@ export function Source(props: Props) {
   const { isNew, canNarrow, purchases, segments, segment, made, preparation, value: draft, onChange } = props;
   const [names, offers, schema] = [useNames(), useFieldOffers(), useSchema().data];
   const { on } = draft;
-  const [preset, setPreset] = useState<Partial<Options>>({});
-  const [replaced, setReplaced] = useState<Partial<Options>>({});
+  const [preset, setPreset] = useState<Partial<Options>>(firstGuards(on, purchases));
+  const [replaced, setReplaced] = useState<Partial<Options>>(Object.fromEntries(Object.keys(preset).map((name) => [name, undefined])));
   // The guards that an occasion has set go with it, unless the user has changed them.
   const isUntouched = Object.entries(preset).every(([name, value]) => name === 'causes' || draft.options[name] === value);
   const own = isUntouched ? withOptions(draft.options, replaced) : draft.options;
@@ -60,7 +60,7 @@ export function Source(props: Props) {
     signUp: { once: 'TRUE', every: undefined, causes: '(write, time, merge)' },
   };
   // Fields, conditions and causes are about one source, and would mean something else for another.
-  const startOver = (next: Draft['on'], guards: Partial<Options> = {}) => {
+  const startOver = (next: Draft['on'], guards = own.once || own.every ? {} : firstGuards(next, purchases)) => {
     const options = withOptions(own, { causes: undefined, ...guards });
     setPreset(guards);
     setReplaced(Object.fromEntries(Object.keys(guards).map((name) => [name, own[name]])));
@@ -82,6 +82,12 @@ export function Source(props: Props) {
       startOver({ kind: 'segment', segment: defaultOf(made[id]), direction: 'entered', made: id }, guardsOf[id]);
     else if (on.kind === 'segment' && !on.made) change({ ...draft, on: { ...on, direction: id }, conditions: noConditions() });
     else startOver({ kind: 'segment', segment: '', direction: id });
+  };
+  // Events of one instant do not call each other off, so a pause between messages must keep them to one.
+  const changeConditions = (conditions: Conditions) => {
+    const stopsAtRepeat = ({ unless }: Conditions) => on.kind === 'event' && unless.includes(on.event);
+    const needsPause = stopsAtRepeat(conditions) && !stopsAtRepeat(draft.conditions) && !draft.options.once;
+    onChange({ ...draft, conditions, options: needsPause ? { every: '1m', ...draft.options } : draft.options });
   };
   const occasion = on.kind === 'event' ? 'event' : (on.made ?? on.direction);
   const isOffered = (id: string) =>
@@ -135,7 +141,7 @@ export function Source(props: Props) {
       {on.kind === 'event' && on.event !== '' && (
         <>
           <Due value={on} onChange={(changed) => onChange({ ...draft, on: changed })} />
-          <EventConditions event={on.event} value={draft.conditions} onChange={(conditions) => onChange({ ...draft, conditions })} />
+          <EventConditions event={on.event} value={draft.conditions} onChange={changeConditions} />
           {draft.conditions.unless.length > 0 && !draft.options.after && !on.due && (
             <Notice>It goes out at once, so there is no time to call it off. Switch on “Wait before sending” below.</Notice>
           )}

@@ -4,6 +4,7 @@ import { checkText } from '../../builder/check';
 import * as blank from '../../builder/model/blank';
 import type { Group } from '../../builder/model/draft';
 import { write } from '../../builder/model/write';
+import type { Options } from '../../mail/options';
 import { rowsOf } from '../../mail/rows';
 import { allOf, namePattern, outline, terms, unquote } from '../../mail/text';
 import type { Definition, OnEvent } from '../../mail/triggers';
@@ -30,6 +31,11 @@ const afterPurchase = /review|complete/i;
 export function firstConditions(on: Definition['on'], purchases: string[]): Conditions {
   const reminds = on.kind === 'event' && beforePurchase.test(on.event) && !afterPurchase.test(on.event) && !purchases.includes(on.event);
   return { ...noConditions(), unless: reminds ? purchases : [] };
+}
+
+/** A cart has an event for each item, and a visit one for each page. Only a purchase deserves a message each time. */
+export function firstGuards(on: Definition['on'], purchases: string[]): Partial<Options> {
+  return on.kind === 'event' && !purchases.includes(on.event) ? { every: '1d' } : {};
 }
 
 const unlessTerm = new RegExp(`^DID NOT (${namePattern}) SINCE time$`, 'u');

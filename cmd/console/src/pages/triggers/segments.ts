@@ -1,5 +1,5 @@
 // The segments that a trigger can be on, and how one that is not live gets there.
-import { quoteName, quoteText, records, textOf, useRemote, type Client, type Remote } from '../../api';
+import { quoteName, quoteText, records, textOf, useRemote, type Client, type Declaration, type Remote } from '../../api';
 import { terms } from '../../mail/text';
 
 export interface Candidate {
@@ -34,17 +34,22 @@ export interface Preparation {
   segment: string;
   /** The condition for its members, which can be counted before it is made. */
   members: string;
-  statements: string[];
+  declarations: Declaration[];
   words: string;
 }
 
 /** A live segment with a condition: a stored one that has it, or else a new one under a free name. */
-function liveSegment(wanted: string, condition: string, all: Candidate[]): Pick<Preparation, 'segment' | 'statements'> {
+function liveSegment(wanted: string, condition: string, all: Candidate[]): Pick<Preparation, 'segment' | 'declarations'> {
   const existing = all.find((other) => other.kind === 'live' && other.condition === condition);
-  let segment = existing?.name ?? wanted;
-  for (let n = 2; !existing && all.some(({ name }) => name === segment); n++) segment = `${wanted} ${n}`;
-  const head = `CREATE LIVE SEGMENT ${existing ? 'IF NOT EXISTS ' : ''}${quoteName(segment)}`;
-  return { segment, statements: [`${head} AS ${condition} WITH (labels = (${quoteText(label)}))`] };
+  if (existing) return { segment: existing.name, declarations: [] };
+  let segment = wanted;
+  for (let n = 2; all.some(({ name }) => name === segment); n++) segment = `${wanted} ${n}`;
+  const creation = {
+    statements: [`CREATE LIVE SEGMENT ${quoteName(segment)} AS ${condition} WITH (labels = (${quoteText(label)}))`],
+    undo: `DROP SEGMENT ${quoteName(segment)}`,
+    leftover: `the live segment “${segment}” was created all the same`,
+  };
+  return { segment, declarations: [creation] };
 }
 
 /** Says whether a canonical term is the membership in a segment. */
@@ -68,7 +73,12 @@ export function preparationOf({ name, kind, version, condition }: Candidate, all
     return {
       segment: name,
       members,
-      statements: [`CREATE OR REPLACE LIVE SEGMENT ${quoteName(name)} AS ${condition} WITH (if_version = ${quoteText(version)})`],
+      declarations: [
+        {
+          statements: [`CREATE OR REPLACE LIVE SEGMENT ${quoteName(name)} AS ${condition} WITH (if_version = ${quoteText(version)})`],
+          leftover: `the segment “${name}” was made live all the same`,
+        },
+      ],
       words: `“${name}” will be made live, so that it notices who enters and leaves. Its conditions and members stay the same.`,
     };
   }
