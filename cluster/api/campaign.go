@@ -104,8 +104,7 @@ func (x campaignCaller) BindTriggers(p *campaign.Plan) (all []*catalog.TriggerCh
 		}
 		// A mask that hides the campaign must hide its triggers.
 		ch.Definition.Campaign.Needs = p.Campaign.Needs
-		channel := x.node.Catalog().Channel(p.Schema.Base, ch.Definition.Rules().Channel)
-		x.warnOfUncountedMails("this campaign", channel.Govern(ch.Definition))
+		x.warnOfUncountedMails("this campaign", x.node.Catalog().Channels(p.Schema.Base).Govern(ch.Definition))
 		all = append(all, ch)
 	}
 	return all, nil

@@ -77,7 +77,7 @@ func (x *execution) boundChannel(stmt *ast.CreateChannel, sch *schema.Schema, op
 // checkGovernedTriggers refuses to change the channel of a hidden trigger, which could be redirected that way.
 func (x *execution) checkGovernedTriggers(channel string, sch *schema.Schema) (err error) {
 	for _, t := range x.node.Catalog().Triggers(sch.Base) {
-		if t.Rules().Channel == channel {
+		if t.Rules().SendsOn(channel) {
 			err = cmp.Or(err, x.policy(sch).Mask.CheckTrigger(&t.TriggerDefinition))
 		}
 	}
@@ -148,9 +148,10 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 		x.addWarning(apart)
 	}
 	x.warnOfUnknownZones(ctx, sch, &c.channel.TriggerDefinition)
+	channels := x.node.Catalog().Channels(sch.Base).With(c.definition.Name, c.channel)
 	for _, t := range x.knownTriggers(sch) {
-		if t.Rules().Channel == c.definition.Name && c.channel.Rules().CapOf != "" {
-			x.warnOfUncountedMails("the trigger "+phrase.Name(t.Name), c.channel.Govern(&t.Written().TriggerDefinition))
+		if t.Rules().SendsOn(c.definition.Name) && c.channel.Rules().CapOf != "" {
+			x.warnOfUncountedMails("the trigger "+phrase.Name(t.Name), channels.Govern(&t.Written().TriggerDefinition))
 		}
 	}
 	if c.stmt.DryRun {
@@ -292,12 +293,17 @@ func (x *execution) checkSharedReceiver(stmt *ast.CreateTrigger, sch *schema.Sch
 	if stmt.Guards == nil || stmt.Guards.Channel == nil {
 		return diag.New(diag.Invalid, stmt.Name.At, "the trigger has no receiver").WithHint("write POST 'url', or name a channel that has one")
 	}
-	definition, err := bind.Channel(*stmt.Guards.Channel, sch)
+	return x.checkChannelHasReceiver(*stmt.Guards.Channel, sch)
+}
+
+// checkChannelHasReceiver refuses the name of a channel that is not declared, or has no receiver.
+func (x *execution) checkChannelHasReceiver(channel ast.Ident, sch *schema.Schema) error {
+	definition, err := bind.Channel(channel, sch)
 	if err != nil {
 		return err
 	}
 	if ch := x.node.Catalog().Channel(sch.Base, definition.Name); ch == nil || ch.URL == "" {
-		return diag.New(diag.Invalid, stmt.Guards.Channel.At, "the channel %s has no receiver", phrase.Name(definition.Name)).
+		return diag.New(diag.Invalid, channel.At, "the channel %s has no receiver", phrase.Name(definition.Name)).
 			WithHint("give it one with ALTER CHANNEL %s POST 'url'", phrase.Name(definition.Name))
 	}
 	return nil

@@ -221,7 +221,11 @@ func checkShowParked(x *execution, stmt *ast.ShowParked, sch *schema.Schema, _ b
 	return err
 }
 
-func checkShowHeld(x *execution, stmt *ast.ShowHeld, sch *schema.Schema, _ bind.Options) error {
+func checkShowHeld(x *execution, stmt *ast.ShowHeld, sch *schema.Schema, opt bind.Options) error {
+	if stmt.Contact != nil {
+		_, err := write.ContactID(stmt.Contact, opt)
+		return err
+	}
 	_, err := x.shownTrigger(stmt, stmt.Trigger, sch)
 	return err
 }

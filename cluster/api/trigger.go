@@ -54,7 +54,7 @@ func (x *execution) boundTriggerOf(owner *catalog.OfCampaign, stmt *ast.CreateTr
 	if t.Select != "" {
 		ch.Definition.Select = catalog.NewSelectList(t.Select, t.Needs, sch)
 	}
-	if err := x.bindStepConditions(stmt, ch.Definition, sch); err != nil {
+	if err := cmp.Or(x.bindStepConditions(stmt, ch.Definition, sch), x.checkStepChannels(stmt, sch)); err != nil {
 		return nil, nil, err
 	}
 	if err := x.bindEvents(ch, t.OnEvent, sch); err != nil {
@@ -147,7 +147,7 @@ func (x *execution) createTrigger(ctx context.Context, stmt *ast.CreateTrigger) 
 
 // putTrigger stores a bound definition, or answers its dry run. old is the trigger that it replaces or nil, and did the answer's verb.
 func (x *execution) putTrigger(ctx context.Context, stmt *ast.CreateTrigger, sch *schema.Schema, ch *catalog.TriggerChange, old *catalog.Trigger, did string) (err error) {
-	inEffect := x.node.Catalog().Channel(sch.Base, ch.Definition.Rules().Channel).Govern(ch.Definition)
+	inEffect := x.node.Catalog().Channels(sch.Base).Govern(ch.Definition)
 	if err := x.checkChannelIsDeclared(sch, old, ch.Definition); err != nil {
 		return err
 	}

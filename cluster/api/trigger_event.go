@@ -76,7 +76,12 @@ func (x *execution) warnOfTwoDelays(d *catalog.TriggerDefinition) {
 // warnOfUncountedMails says when a cap does not count the mails of a trigger or a campaign that it limits. sender names that in a sentence.
 func (x *execution) warnOfUncountedMails(sender string, inEffect *catalog.TriggerDefinition) {
 	r := inEffect.Rules()
-	for _, counted := range slices.Compact([]string{r.CapOf, r.ChannelCapOf}) {
+	var types []string
+	for _, atStep := range r.AtAllSteps() {
+		types = append(types, atStep.CapOf, atStep.ChannelCapOf)
+	}
+	slices.Sort(types)
+	for _, counted := range slices.Compact(types) {
 		if counted != "" && counted != r.Record {
 			x.warnOf(fmt.Sprintf("the cap counts the events %s, and %s's own mails are not among them unless the receiver writes them; record = %[1]s stores them",
 				phrase.Name(counted), sender))

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -23,6 +24,19 @@ func (x *execution) bindStepConditions(stmt *ast.CreateTrigger, d *catalog.Trigg
 			condition = catalog.NewSelectList(text, needs, sch)
 		}
 		d.StepConditions = append(d.StepConditions, condition)
+	}
+	return nil
+}
+
+// checkStepChannels refuses the channel of a step before anything is prepared for the trigger, and so also in a dry run.
+func (x *execution) checkStepChannels(stmt *ast.CreateTrigger, sch *schema.Schema) error {
+	for _, step := range stmt.Steps {
+		if step.Channel == nil {
+			continue
+		}
+		if err := cmp.Or(x.node.NeedVersion(catalog.VersionOfSafeDefaults), x.checkChannelHasReceiver(*step.Channel, sch)); err != nil {
+			return err
+		}
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/internal/plain"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/calendar"
@@ -60,14 +61,14 @@ func (c *guardChange) released() uint64 {
 	return c.preview.Released
 }
 
-// forgotten says which earlier mails the new guards would count if they were still known.
-func (c *guardChange) forgotten() (notes []string) {
+// forgotten says which earlier mails the new guards would count if they were still known. ownLimits names once and every.
+func (c *guardChange) forgotten(ownLimits string) (notes []string) {
 	rules := c.next.Rules()
 	note := func(what string, known int64) {
 		notes = append(notes, fmt.Sprintf("%s no mail from before %s", what, calendar.FormatTimestamp(c.clock-known)))
 	}
 	if c.old != nil && rules.Retention() > c.preview.Retention {
-		note("once and every know", c.preview.Retention)
+		note(ownLimits+" know", c.preview.Retention)
 	}
 	if known := c.preview.ChannelRetention; rules.Cap.Per > known && rules.CapOf == "" && (c.old != nil || known > 0) {
 		note("the channel "+phrase.Name(rules.Channel)+" knows", known)
@@ -83,13 +84,13 @@ func (c *guardChange) keptDues() string {
 	return "the events that wait stay due as the earlier AFTER had it"
 }
 
-// release returns the numbers of a dry run.
+// release returns the numbers of a dry run. Its notes are also for people who write no statements.
 func (c *guardChange) release() *protocol.Release {
 	p := c.preview
-	r := &protocol.Release{Released: c.released(), HeldBack: p.HeldBack, Unread: c.unread, Notes: c.forgotten()}
+	r := &protocol.Release{Released: c.released(), HeldBack: p.HeldBack, Unread: c.unread, Notes: c.forgotten("the trigger's limits")}
 	r.Waiting = p.Released + p.Ready + p.Waiting - r.Released
 	if kept := c.keptDues(); kept != "" {
-		r.Notes = append(r.Notes, kept)
+		r.Notes = append(r.Notes, plain.Message(kept))
 	}
 	return r
 }
@@ -116,7 +117,7 @@ func (c *guardChange) dryRunText() (text string) {
 	if c.old != nil && c.old.Paused {
 		text += "; it stays paused"
 	}
-	for _, note := range c.forgotten() {
+	for _, note := range c.forgotten("once and every") {
 		text += "; " + note
 	}
 	return text
@@ -166,7 +167,7 @@ func (x *execution) warnOfGuardChange(ctx context.Context, sch *schema.Schema, o
 	if err != nil {
 		return
 	}
-	for _, note := range c.forgotten() {
+	for _, note := range c.forgotten("once and every") {
 		x.warnOf(note)
 	}
 }

@@ -288,7 +288,7 @@ func (c *Catalog) withCampaignTriggers(index uint64, s *schema.Schema, ch *Campa
 // DraftTrigger returns a trigger as a campaign would get it now, but without an ID.
 func (c *Catalog) DraftTrigger(base schema.BaseID, put *TriggerChange) (*Trigger, error) {
 	t := &Trigger{Base: base, Name: put.Name, TriggerDefinition: *put.Definition}
-	return t, t.follow(c.Channel(base, t.Rules().Channel))
+	return t, t.follow(c.Channels(base))
 }
 
 // controlled applies a change to the campaign's triggers among some, which it overwrites.

@@ -1,10 +1,12 @@
 package catalog
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/diag"
@@ -43,15 +45,37 @@ func (c *Catalog) Standing(base schema.BaseID, channel, contact, address string)
 	return c.rows[base][ch.Refusals].Standing(scalar.RecipientOf(contact, address)).InScopeOf(definition)
 }
 
-// Govern returns the definition of a trigger as it is in effect on the channel. ch may be nil.
-func (ch *Channel) Govern(written *TriggerDefinition) *TriggerDefinition {
-	if ch == nil {
-		return written
-	}
+// Channels are the declared channels of a base, by their names.
+type Channels map[string]*Channel
+
+// Channels returns a copy of those of a base.
+func (c *Catalog) Channels(base schema.BaseID) Channels {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return maps.Clone(c.st.Channels[base])
+}
+
+// With returns the channels with one more, or with another state of one.
+func (all Channels) With(name string, ch *Channel) Channels {
+	next := Channels{}
+	maps.Copy(next, all)
+	next[name] = ch
+	return next
+}
+
+// Govern returns the definition of a trigger as it is in effect on its channel and on those of its steps, which must be declared.
+func (all Channels) Govern(written *TriggerDefinition) *TriggerDefinition {
 	d := *written
-	d.Guards = written.Guards.OnChannel(ch.Rules())
-	if d.URL == "" {
-		d.setReceiver(&ch.TriggerDefinition)
+	if ch := all[d.Rules().Channel]; ch != nil {
+		d.Guards = written.Guards.OnChannel(ch.Rules())
+		if d.URL == "" {
+			d.setReceiver(&ch.TriggerDefinition)
+		}
+	}
+	if d.HasStepChannels() {
+		d.Guards = d.Guards.WithStepChannels(written.Guards, func(name string) guardrules.Rules {
+			return cmp.Or(all[name], &Channel{}).Rules()
+		})
 	}
 	return &d
 }
@@ -64,17 +88,18 @@ func (d *TriggerDefinition) setReceiver(from *TriggerDefinition) {
 	d.Secrets = from.Secrets
 }
 
-// OnDeclaredChannel says whether each mail of the trigger is checked against a channel.
-func (t *Trigger) OnDeclaredChannel() bool { return t.OwnGuards != nil }
+// OnDeclaredChannel says whether the trigger's own channel is declared, so that its mails are checked against it.
+func (t *Trigger) OnDeclaredChannel() bool { return t.OwnGuards != nil && !t.OnlyStepsOnChannels }
 
-// Written returns the trigger without what it has from its channel. t may be nil.
+// Written returns the trigger without what it has from its channels. t may be nil.
 func (t *Trigger) Written() *Trigger {
-	if t == nil || !t.OnDeclaredChannel() {
+	if t == nil || t.OwnGuards == nil {
 		return t
 	}
 	written := *t
 	written.Guards = t.OwnGuards
 	written.OwnGuards = nil
+	written.OnlyStepsOnChannels = false
 	written.SharesReceiver = false
 	if t.SharesReceiver {
 		written.setReceiver(&TriggerDefinition{})
@@ -82,17 +107,19 @@ func (t *Trigger) Written() *Trigger {
 	return &written
 }
 
-// followChannel gives a trigger that is about to be stored what its channel has, if that is declared.
-func (c *Catalog) followChannel(t *Trigger) error {
-	return t.follow(c.st.Channels[t.Base][t.Rules().Channel])
-}
+// followChannel gives a trigger that is about to be stored what its declared channels have.
+func (c *Catalog) followChannel(t *Trigger) error { return t.follow(c.st.Channels[t.Base]) }
 
-func (t *Trigger) follow(ch *Channel) error {
+func (t *Trigger) follow(all Channels) error {
 	*t = *t.Written()
-	if ch != nil {
+	if err := t.checkStepChannels(all); err != nil {
+		return err
+	}
+	if isDeclared := all[t.Rules().Channel] != nil; isDeclared || t.HasStepChannels() {
 		t.OwnGuards = t.Guards
-		t.SharesReceiver = t.URL == ""
-		t.TriggerDefinition = *ch.Govern(&t.TriggerDefinition)
+		t.OnlyStepsOnChannels = !isDeclared
+		t.SharesReceiver = isDeclared && t.URL == ""
+		t.TriggerDefinition = *all.Govern(&t.TriggerDefinition)
 	}
 	switch channel := t.Rules().Channel; {
 	case channel != "" && t.URL == "":
@@ -140,7 +167,7 @@ func (c *Catalog) changeChannel(now *schema.Schema, change *SegmentChange) error
 // channelUsers returns the names of what names a channel.
 func (c *Catalog) channelUsers(base schema.BaseID, channel string) (users []string) {
 	for _, t := range c.st.Triggers[base] {
-		if t.Rules().Channel == channel {
+		if t.Rules().SendsOn(channel) {
 			users = append(users, t.Name)
 		}
 	}
@@ -157,16 +184,20 @@ func (c *Catalog) putChannel(s *schema.Schema, name string, ch *Channel) error {
 		return err
 	}
 	triggers := slices.Clone(c.st.Triggers[s.Base])
+	old := c.st.Channels[s.Base][name]
+	all := Channels(c.st.Channels[s.Base]).With(name, ch)
 	for i, t := range triggers {
-		if t.Rules().Channel != name {
+		if !t.Rules().SendsOn(name) {
 			continue
 		}
 		next := *t
-		if err := next.follow(ch); err != nil {
+		if err := next.follow(all); err != nil {
 			return err
 		}
 		// A revision cuts off the request under way. Another consent needs none, since senders read it for each attempt.
-		if !reflect.DeepEqual(&next, t) {
+		// The receiver of a step is not copied into the trigger: its sender reads it when it starts.
+		movesStep := slices.Contains(t.Rules().StepChannels, name) && !reflect.DeepEqual(old, ch)
+		if movesStep || !reflect.DeepEqual(&next, t) {
 			next.Revision++
 			triggers[i] = &next
 		}
@@ -215,6 +246,7 @@ func (c *Catalog) forgetLostChannels(s *schema.Schema) {
 		return !kept
 	})
 	if all := c.st.Triggers[s.Base]; len(all) > 0 {
-		c.st.Triggers[s.Base] = slices.DeleteFunc(all, func(t *Trigger) bool { return t.OnDeclaredChannel() && c.st.Channels[s.Base][t.Guards.Channel] == nil })
+		isLost := func(name string) bool { return c.st.Channels[s.Base][name] == nil }
+		c.st.Triggers[s.Base] = slices.DeleteFunc(all, func(t *Trigger) bool { return slices.ContainsFunc(t.DeclaredChannels(), isLost) })
 	}
 }

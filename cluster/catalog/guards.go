@@ -58,8 +58,13 @@ func (c *Catalog) ChannelKeep(base schema.BaseID, channel string) (keep int64) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	for _, t := range c.st.Triggers[base] {
-		if t.Guards != nil && t.Guards.Channel == channel {
-			keep = max(keep, t.Guards.Cap.Per, t.Guards.ChannelCap.Per)
+		if t.Guards == nil || !t.Guards.SendsOn(channel) {
+			continue
+		}
+		for _, r := range t.Guards.AtAllSteps() {
+			if r.Channel == channel {
+				keep = max(keep, r.Cap.Per, r.ChannelCap.Per)
+			}
 		}
 	}
 	return keep

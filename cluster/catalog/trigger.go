@@ -84,9 +84,11 @@ type Trigger struct {
 	// Replacements counts the changes of its definition, since versionOfChannels.
 	Replacements uint64 `json:"replacements,omitempty"`
 
-	// OwnGuards are Guards as they were written, if the trigger's channel is declared. SharesReceiver says that its receiver is the channel's.
-	OwnGuards      *guardrules.Rules `json:"own_guards,omitempty"`
-	SharesReceiver bool              `json:"shares_receiver,omitempty"`
+	// OwnGuards are Guards as they were written, if the trigger or a step is on a declared channel. SharesReceiver says that its receiver
+	// is its channel's, and OnlyStepsOnChannels that its own channel is not declared.
+	OwnGuards           *guardrules.Rules `json:"own_guards,omitempty"`
+	SharesReceiver      bool              `json:"shares_receiver,omitempty"`
+	OnlyStepsOnChannels bool              `json:"only_steps_on_channels,omitempty"`
 
 	// OldSecrets sign beside Secret, each until its instant in ms.
 	OldSecrets map[string]int64 `json:"old_secrets,omitempty"`

@@ -112,7 +112,7 @@ var clusterVersions = []clusterVersion{
 	{
 		version: 15, format: 19,
 		changes: "loads, sources and definitions are safe by default; stored texts are rewritten so that they keep their meaning; " +
-			"choices are facts, and the shards log the changes of consents",
+			"choices are facts, and the shards log the changes of consents; the steps of a flow have their own channels",
 		migrate: func(c *Catalog) {
 			c.migrateWriters()
 			c.migrateShops()

@@ -44,6 +44,7 @@ const (
 func (c *Command) NeedsVersion() uint64 {
 	switch {
 	case c.hasNewTexts(), c.Record != nil,
+		c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.HasStepChannels(),
 		c.Protection != nil && c.Protection.Kind == RefusalsSubject && c.Protection.Name == tables.FactsTable,
 		c.Protection != nil && c.Protection.Kind == EventSubject && !c.Protection.Dropped,
 		c.Schema != nil && (slices.ContainsFunc(c.Schema.Events, hasRepeatRule) || c.Schema.TracksPersonalValues()),

@@ -64,6 +64,14 @@ func (n *Node) HeldTransitions(ctx context.Context, sch *schema.Schema, t *catal
 	return n.delivery.HeldTransitions(ctx, sch, t)
 }
 
+// HeldOfContact returns what guard.Ledger.OfContact does.
+func (n *Node) HeldOfContact(ctx context.Context, sch *schema.Schema, contact string) (map[uint64][]guard.Held, error) {
+	if err := n.needVersion(catalog.VersionOfSafeDefaults); err != nil {
+		return nil, err
+	}
+	return n.delivery.HeldOfContact(ctx, sch, contact)
+}
+
 // CarryTransitions is delivery.Manager.CarryTransitions.
 func (n *Node) CarryTransitions(ctx context.Context, sch *schema.Schema, source, target string) error {
 	return n.delivery.CarryTransitions(ctx, sch, source, target)
@@ -89,15 +97,15 @@ func (n *Node) UnreadTransitions(ctx context.Context, t *catalog.Trigger) (uint6
 	return n.delivery.CountUnread(ctx, t)
 }
 
-// TriggerTestMessage builds the request of TEST TRIGGER. An empty contact stands for a made-up one.
-func (n *Node) TriggerTestMessage(ctx context.Context, sch *schema.Schema, t *catalog.Trigger, contact string, entered bool) (*trigger.TestMessage, error) {
-	return n.delivery.TestMessage(ctx, sch, t, contact, entered)
+// TriggerTestMessage builds the request of TEST TRIGGER.
+func (n *Node) TriggerTestMessage(ctx context.Context, sch *schema.Schema, t *catalog.Trigger, test trigger.Test) (*trigger.TestMessage, error) {
+	return n.delivery.TestMessage(ctx, sch, t, test)
 }
 
 // TriggerTestResult is what became of the request of TEST TRIGGER.
 type TriggerTestResult = delivery.TestResult
 
 // SendTriggerTest makes one attempt to send the request of TEST TRIGGER, from this node.
-func (n *Node) SendTriggerTest(ctx context.Context, t *catalog.Trigger, m *trigger.TestMessage) TriggerTestResult {
-	return n.delivery.SendTest(ctx, t, m)
+func (n *Node) SendTriggerTest(ctx context.Context, m *trigger.TestMessage) TriggerTestResult {
+	return n.delivery.SendTest(ctx, m)
 }

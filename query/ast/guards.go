@@ -29,7 +29,10 @@ type Quota struct {
 	Attribute *Name `ast:"optional"`
 }
 
-// ShowHeld is SHOW HELD OF TRIGGER name.
-type ShowHeld struct{ Trigger Ident }
+// ShowHeld is SHOW HELD OF TRIGGER name | CONTACT 'id'.
+type ShowHeld struct {
+	Trigger Ident `ast:"optional"` // empty with Contact
+	Contact Expr  `ast:"optional"`
+}
 
 func (*ShowHeld) stmt() {}

@@ -69,10 +69,14 @@ var TriggerStatementOptions = []string{"paused", OptionIfVersion}
 // UnsetSteps stands in UNSET for the later steps of a flow.
 const UnsetSteps = "steps"
 
-// FlowStep is THEN AFTER duration [WHERE (condition)].
+// StepOptions are the options of a later step of a flow.
+var StepOptions = []string{"channel"}
+
+// FlowStep is THEN AFTER duration [WHERE (condition)] [WITH (channel = name)].
 type FlowStep struct {
-	After *Literal
-	Where Expr `ast:"optional"`
+	After   *Literal
+	Where   Expr   `ast:"optional"`
+	Channel *Ident `ast:"optional"` // nil for that of the trigger
 }
 
 func (e *expressions) flowSteps(steps []FlowStep) {

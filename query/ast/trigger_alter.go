@@ -61,12 +61,23 @@ type OptionValues struct {
 	ConsentScope Expr `ast:"optional"` // only of a channel
 }
 
-// TestTrigger is TEST TRIGGER name [ENTERED | LEFT] [FOR 'contact'] [WITH (dry_run)].
+// TestTrigger is TEST TRIGGER name [ENTERED | LEFT] [FOR 'contact'] [WITH (option = value, …)].
 type TestTrigger struct {
 	Name      Ident
 	Direction Direction // BothDirections if it names none
 	Contact   Expr      `ast:"optional"`
 	DryRun    bool
+	Settings  []Setting `ast:"optional"` // TestOptions
+}
+
+// TestOptions are the options of TEST TRIGGER besides dry_run.
+var TestOptions = []string{"step", "address", "variant"}
+
+func (e *expressions) testTrigger(s *TestTrigger) {
+	e.add(s.Contact)
+	for _, set := range s.Settings {
+		e.add(set.Values...)
+	}
 }
 
 func (*AlterTrigger) stmt() {}

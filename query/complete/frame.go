@@ -191,7 +191,8 @@ func (m *machine) baseFrame(s slot) frame {
 	case slotAssign:
 		f.role, f.phase = roleMap, pTarget
 	case slotOptions, slotFileOptions, slotExportOptions, slotDefinitionOptions, slotSegmentOptions, slotTriggerOptions, slotWatchOptions, slotDryRun, slotEffects,
-		slotDescriptionOptions, slotAttributeOptions, slotLookupOptions, slotEventOptions, slotCampaignOptions, slotSendOptions, slotReportOptions, slotChannelOptions:
+		slotDescriptionOptions, slotAttributeOptions, slotLookupOptions, slotEventOptions, slotCampaignOptions, slotSendOptions, slotReportOptions, slotChannelOptions,
+		slotStepOptions, slotTestOptions:
 		f.phase = pOptionsOpen
 	case slotDuration:
 		f.phase = pDuration

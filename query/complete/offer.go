@@ -414,6 +414,12 @@ func (o *offers) names(f *frame) {
 		case slotReportOptions:
 			o.fileOptions(ast.ReportOptions)
 			return
+		case slotStepOptions:
+			o.fileOptions(append(slices.Clone(ast.StepOptions), ast.OptionDryRun))
+			return
+		case slotTestOptions:
+			o.fileOptions(append(slices.Clone(ast.TestOptions), ast.OptionDryRun))
+			return
 		case slotDryRun:
 			o.fileOptions([]string{ast.OptionDryRun})
 			return

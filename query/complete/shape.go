@@ -61,6 +61,8 @@ const (
 	slotSteps
 	slotBasket
 	slotDryRun
+	slotStepOptions
+	slotTestOptions
 	slotEffects
 	slotCampaignOptions
 	slotSendOptions
@@ -144,6 +146,7 @@ var hookSlots = map[string]slot{
 	"campaignName": slotNew, "campaignOptionsHook": slotCampaignOptions, "campaignUnsetHook": slotCampaignOptions, "campaignVersionHook": slotNew,
 	"sendOptionsHook": slotSendOptions, "reportOptionsHook": slotReportOptions, "liftOptionsHook": slotNew,
 	"changedOptionsHook": slotTriggerOptions, "unsetOptionsHook": slotTriggerOptions, "dryRunHook": slotDryRun, "effectsHook": slotEffects,
+	"stepOptionsHook": slotStepOptions, "testOptionsHook": slotTestOptions,
 	"channelOptionsHook": slotChannelOptions, "channelChangesHook": slotChannelOptions, "channelUnsetHook": slotChannelOptions,
 }
 

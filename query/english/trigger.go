@@ -31,7 +31,11 @@ func trigger(s *ast.CreateTrigger) string {
 		text += ", and records each mail as an event " + s.Guards.Record.Name
 	}
 	for _, step := range s.Steps {
-		text += "; then it sends again" + whenDue(&ast.TriggerEvent{After: step.After, Where: step.Where})
+		text += "; then it sends again"
+		if step.Channel != nil {
+			text += " by the channel " + step.Channel.Name
+		}
+		text += whenDue(&ast.TriggerEvent{After: step.After, Where: step.Where})
 	}
 	return sentence(text)
 }

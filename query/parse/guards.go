@@ -10,10 +10,13 @@ import (
 // The guards of a trigger.
 
 type showHeldStmt struct {
-	Name triggerName `parser:"'SHOW' 'HELD' 'OF' 'TRIGGER' @@"`
+	Name    triggerName `parser:"'SHOW' 'HELD' 'OF' ( 'TRIGGER' @@"`
+	Contact keyHook     `parser:"| 'CONTACT' @@ )"`
 }
 
-func (s *showHeldStmt) node() (ast.Stmt, error) { return &ast.ShowHeld{Trigger: s.Name.Ident}, nil }
+func (s *showHeldStmt) node() (ast.Stmt, error) {
+	return &ast.ShowHeld{Trigger: s.Name.Ident, Contact: s.Contact.X}, nil
+}
 
 // guard reads the value of one of the options that ast.Guards has.
 func (p *parser) guard(option ast.Ident, alone bool, g *ast.Guards) (err error) {

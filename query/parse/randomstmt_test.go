@@ -444,7 +444,7 @@ func (g *generator) trigger() ast.Stmt {
 	case 6, 7, 8:
 		return g.channel()
 	case 0:
-		return choose[ast.Stmt](g, &ast.ShowParked{Trigger: g.ident()}, &ast.ShowHeld{Trigger: g.ident()})
+		return choose[ast.Stmt](g, &ast.ShowParked{Trigger: g.ident()}, &ast.ShowHeld{Trigger: g.ident()}, &ast.ShowHeld{Contact: g.key()})
 	case 1:
 		return &ast.ControlTrigger{Action: ast.TriggerAction(g.IntN(5)), Name: g.ident()}
 	case 2:
@@ -480,11 +480,15 @@ func (g *generator) trigger() ast.Stmt {
 		s.Request = []ast.Setting{{Name: ast.Ident{Name: choose(g, ast.RequestOptions...)}, Values: []ast.Expr{g.text()}}}
 	}
 	if g.one(3) {
-		s.Steps = several(g, 1, 3, func() ast.FlowStep { return ast.FlowStep{After: g.duration(), Where: g.maybe()} })
+		s.Steps = several(g, 1, 3, func() ast.FlowStep {
+			return ast.FlowStep{After: g.duration(), Where: g.maybe(), Channel: choose(g, nil, new(g.ident()))}
+		})
 		s.IfVersion = g.key()
 	}
 	s.DryRun = g.one(3)
-	return choose[ast.Stmt](g, s, s, g.alterationBy(s), &ast.TestTrigger{Name: s.Name, Direction: s.Direction, Contact: choose(g, nil, g.key()), DryRun: s.DryRun})
+	test := &ast.TestTrigger{Name: s.Name, Direction: s.Direction, Contact: choose(g, nil, g.key()), DryRun: s.DryRun}
+	test.Settings = choose(g, nil, []ast.Setting{{Name: ast.Ident{Name: "address"}, Values: []ast.Expr{&ast.Literal{Kind: ast.LitText, Text: "me"}}}})
+	return choose[ast.Stmt](g, s, s, g.alterationBy(s), test)
 }
 
 // alterationBy returns an ALTER TRIGGER with the URL and the options of another statement.

@@ -115,7 +115,7 @@ var forms = map[string]*form{
 	"ROTATE SECRET": {"ROTATE SECRET OF TRIGGER name [TO 'whsec_…'] [OVERLAP 24h]", []clause{{words: "ROTATE SECRET OF TRIGGER"}, {words: "TO"}, {words: "OVERLAP"}},
 		production[rotateSecretStmt](), nil},
 	"SHOW PARKED": parkedForm("SHOW"), "RESEND PARKED": parkedForm("RESEND"), "DROP PARKED": parkedForm("DROP"),
-	"SHOW HELD": {"SHOW HELD OF TRIGGER name", []clause{{words: "SHOW HELD OF TRIGGER"}}, production[showHeldStmt](), nil},
+	"SHOW HELD": {"SHOW HELD OF TRIGGER name | CONTACT 'id'", []clause{{words: "SHOW HELD OF", joins: "TRIGGER CONTACT", open: true}}, production[showHeldStmt](), nil},
 
 	"CREATE CHANNEL":    createChannelForm("CREATE CHANNEL"),
 	"CREATE OR CHANNEL": createChannelForm("CREATE OR REPLACE CHANNEL"),

@@ -42,22 +42,39 @@ type createTriggerStmt struct {
 }
 
 type flowStepClause struct {
-	After durationHook `parser:"'THEN' 'AFTER' @@"`
-	Where needHook     `parser:"( 'WHERE' '(' @@ ')' )?"`
+	After   durationHook    `parser:"'THEN' 'AFTER' @@"`
+	Where   needHook        `parser:"( 'WHERE' '(' @@ ')' )?"`
+	Options stepOptionsHook `parser:"( 'WITH' '(' @@ ')' )?"`
 }
 
-func flowSteps(clauses []flowStepClause) (steps []ast.FlowStep) {
+// flowSteps returns the steps, and whether dry_run stands among their options.
+func flowSteps(clauses []flowStepClause) (steps []ast.FlowStep, dryRun bool) {
 	for _, c := range clauses {
-		steps = append(steps, ast.FlowStep{After: c.After.X, Where: c.Where.X})
+		step := ast.FlowStep{After: c.After.X, Where: c.Where.X}
+		if g := c.Options.n.Guards; g != nil {
+			step.Channel = g.Channel
+		}
+		steps = append(steps, step)
+		dryRun = dryRun || c.Options.n.DryRun
 	}
-	return steps
+	return steps, dryRun
+}
+
+// stepOptionsHook is the WITH list of a step. It also takes dry_run, because the WITH that ends ALTER TRIGGER stands in the same place.
+type stepOptionsHook struct{ n ast.CreateTrigger }
+
+func (h *stepOptionsHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.n, func(p *parser) (ast.CreateTrigger, error) {
+		return p.triggerOptions(append(slices.Clone(ast.StepOptions), ast.OptionDryRun))
+	})
 }
 
 var directions = map[string]ast.Direction{"ENTERED": ast.OnlyEntered, "LEFT": ast.OnlyLeft}
 
 func (s *createTriggerStmt) node() (ast.Stmt, error) {
 	n := s.Options.n
-	n.Steps = flowSteps(s.Steps)
+	steps, dryRun := flowSteps(s.Steps)
+	n.Steps, n.DryRun = steps, n.DryRun || dryRun
 	n.Name, n.Replace, n.Segment, n.URL = s.Name.Ident, s.Replace, s.Segment.Ident, s.URL.X
 	n.Direction, n.IfNotExists = directions[strings.ToUpper(s.Only)], s.If.written()
 	if s.Event != nil {
@@ -76,7 +93,7 @@ func (s *createTriggerStmt) node() (ast.Stmt, error) {
 func createTriggerForm(words string) *form {
 	const both = "without ENTERED and LEFT a trigger sends both"
 	return &form{
-		"CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] | ON EVENT name [AS name] [AFTER 2d] [WHERE condition] POST 'url' | PRODUCE 'kafka://broker/topic' [WITH (fields = (attribute, …), batch = 100, retry = 1h, secret = 'whsec_…')] [THEN AFTER 1d [WHERE (condition)] …]",
+		"CREATE [OR REPLACE] TRIGGER name ON SEGMENT name [ENTERED | LEFT] | ON EVENT name [AS name] [AFTER 2d] [WHERE condition] POST 'url' | PRODUCE 'kafka://broker/topic' [WITH (fields = (attribute, …), batch = 100, retry = 1h, secret = 'whsec_…')] [THEN AFTER 1d [WHERE (condition)] [WITH (channel = name)] …]",
 		[]clause{{words: words}, {words: "ON", need: true, joins: "SEGMENT EVENT", open: true},
 			{words: "SEGMENT", silent: true, joins: "ENTERED LEFT"}, {words: "LEFT", silent: true}, {words: "ENTERED", silent: true},
 			{words: "EVENT", silent: true, joins: "AS AFTER WHERE"}, {words: "AS", silent: true, joins: "AFTER WHERE"},
@@ -226,7 +243,7 @@ func (p *parser) triggerOptions(known []string) (n ast.CreateTrigger, _ error) {
 			n.ConsentScope, err = p.textOrParameter("'address' or 'contact' in single quotes", "write consent_scope = 'contact'")
 		case "secret":
 			n.Secret, err = p.textOrParameter("the secret in single quotes", "write secret = 'whsec_…'")
-		case "tls", "ca", "sasl", "user", "password":
+		case "tls", "ca", "sasl", "user", "password", "step", "address", "variant":
 			var s ast.Setting
 			s, err = p.setting(name, alone)
 			n.Settings = append(n.Settings, s)

@@ -30,8 +30,8 @@ type alterTriggerStmt struct {
 }
 
 func (s *alterTriggerStmt) node() (ast.Stmt, error) {
-	n := &ast.AlterTrigger{Name: s.Name.Ident, URL: s.URL.X, Unset: s.Unset.L, Set: s.Set.O, Add: s.Add.O, DryRun: s.DryRun.On}
-	n.Steps = flowSteps(s.Steps)
+	steps, dryRun := flowSteps(s.Steps)
+	n := &ast.AlterTrigger{Name: s.Name.Ident, URL: s.URL.X, Unset: s.Unset.L, Set: s.Set.O, Add: s.Add.O, Steps: steps, DryRun: s.DryRun.On || dryRun}
 	if s.Segment != nil {
 		n.On = &ast.TriggerSource{Segment: s.Segment.Ident, Direction: directions[strings.ToUpper(s.Only)]}
 	}
@@ -55,7 +55,7 @@ const (
 )
 
 var alterTriggerForm = &form{
-	"ALTER TRIGGER name [ON SEGMENT … | ON EVENT …] [POST 'url' | PRODUCE 'url'] [UNSET (option, …)] [SET (option = value, …)] [ADD (fields = (…), headers = (…))] [THEN AFTER 1d [WHERE (condition)] …] [WITH (dry_run)]",
+	"ALTER TRIGGER name [ON SEGMENT … | ON EVENT …] [POST 'url' | PRODUCE 'url'] [UNSET (option, …)] [SET (option = value, …)] [ADD (fields = (…), headers = (…))] [THEN AFTER 1d [WHERE (condition)] [WITH (channel = name)] …] [WITH (dry_run)]",
 	[]clause{{words: "ALTER TRIGGER"}, {words: "ON", joins: "SEGMENT EVENT", open: true},
 		{words: "SEGMENT", silent: true, joins: "ENTERED LEFT"}, {words: "EVENT", silent: true, joins: "AS AFTER WHERE"},
 		{words: "POST"}, {words: "PRODUCE", silent: true}, {words: "UNSET ("}, {words: "SET ("}, {words: "ADD ("}, {words: "THEN AFTER"}, {words: "WITH ("}},
@@ -67,18 +67,30 @@ var alterTriggerForm = &form{
 }
 
 type testTriggerStmt struct {
-	Name    triggerName `parser:"'TEST' 'TRIGGER' @@"`
-	Only    string      `parser:"@( 'ENTERED' | 'LEFT' )?"`
-	Contact keyHook     `parser:"( 'FOR' @@ )?"`
-	DryRun  dryRunHook  `parser:"( 'WITH' '(' @@ ')' )?"`
+	Name    triggerName     `parser:"'TEST' 'TRIGGER' @@"`
+	Only    string          `parser:"@( 'ENTERED' | 'LEFT' )?"`
+	Contact keyHook         `parser:"( 'FOR' @@ )?"`
+	Options testOptionsHook `parser:"( 'WITH' '(' @@ ')' )?"`
+}
+
+// testOptionsHook is the WITH list of TEST TRIGGER.
+type testOptionsHook struct{ n ast.CreateTrigger }
+
+func (h *testOptionsHook) Parse(toks *lexer.PeekingLexer) error {
+	return read(toks, &h.n, func(p *parser) (ast.CreateTrigger, error) {
+		return p.triggerOptions(append(slices.Clone(ast.TestOptions), ast.OptionDryRun))
+	})
 }
 
 func (s *testTriggerStmt) node() (ast.Stmt, error) {
-	return &ast.TestTrigger{Name: s.Name.Ident, Direction: directions[strings.ToUpper(s.Only)], Contact: s.Contact.X, DryRun: s.DryRun.On}, nil
+	return &ast.TestTrigger{
+		Name: s.Name.Ident, Direction: directions[strings.ToUpper(s.Only)], Contact: s.Contact.X,
+		DryRun: s.Options.n.DryRun, Settings: s.Options.n.Settings,
+	}, nil
 }
 
 var testTriggerForm = &form{
-	"TEST TRIGGER name [ENTERED | LEFT] [FOR 'contact'] [WITH (dry_run)]",
+	"TEST TRIGGER name [ENTERED | LEFT] [FOR 'contact'] [WITH (dry_run, step = 2, address = 'text', variant = 'text')]",
 	[]clause{{words: "TEST TRIGGER"}, {words: "ENTERED"}, {words: "LEFT", silent: true}, {words: "FOR"}, {words: "WITH ("}},
 	production[testTriggerStmt](), nil,
 }

@@ -19,7 +19,7 @@ func (p *printer) trigger(s ast.Stmt) bool {
 		p.named("TEST TRIGGER ", s.Name)
 		p.flag(s.Direction != ast.BothDirections, " "+s.Direction.String())
 		p.optional(" FOR ", s.Contact, levelSum)
-		p.flag(s.DryRun, " WITH (dry_run)")
+		p.triggerOptions(" WITH (", &ast.CreateTrigger{Settings: s.Settings, DryRun: s.DryRun})
 	case *ast.ControlTrigger:
 		p.words(s.Action.String(), " TRIGGER ")
 		p.flag(s.IfExists, "IF EXISTS ")
@@ -36,7 +36,11 @@ func (p *printer) trigger(s ast.Stmt) bool {
 	case *ast.ShowParked:
 		p.named("SHOW PARKED OF TRIGGER ", s.Trigger)
 	case *ast.ShowHeld:
-		p.named("SHOW HELD OF TRIGGER ", s.Trigger)
+		if s.Contact != nil {
+			p.optional("SHOW HELD OF CONTACT ", s.Contact, levelSum)
+		} else {
+			p.named("SHOW HELD OF TRIGGER ", s.Trigger)
+		}
 	default:
 		return false
 	}
@@ -92,6 +96,10 @@ func (p *printer) flowSteps(steps []ast.FlowStep) {
 	for _, step := range steps {
 		p.words(" THEN AFTER ", step.After.Text)
 		p.conditionInBrackets(" WHERE ", step.Where)
+		if step.Channel != nil {
+			p.named(" WITH (channel = ", *step.Channel)
+			p.WriteByte(')')
+		}
 	}
 }
 

@@ -76,6 +76,8 @@ func missing(v reflect.Value) string {
 		}
 		whom := howMany(x.Contact != nil, len(x.Addresses) > 0, x.Where != nil, x.File != nil, x.RefusalsOf != nil)
 		return needsIf(whom != 1, "one of contact, addresses, where, file and refusals_of")
+	case ast.ShowHeld:
+		return needsIf((x.Trigger.Name != "") == (x.Contact != nil), "either a trigger or a contact")
 	case ast.Guards:
 		return needsIf(x.CapOf != nil && x.Cap == nil, "a cap if it has cap_of")
 	case ast.DeleteContact:

@@ -76,7 +76,7 @@ CREATE CHANNEL letters ADDRESS email CONSENT (age > 17) POST $letters_url WITH (
 CREATE EVENT series_mail (step INT);
 CREATE EVENT series_holdout;
 CREATE TRIGGER series ON SEGMENT dormant ENTERED WITH (channel = letters, holdout = 2.5, record = series_mail, record_holdout = series_holdout)
-  THEN AFTER 1d THEN AFTER 36h WHERE (age > 20);
+  THEN AFTER 1d THEN AFTER 36h WHERE (age > 20) WITH (channel = letters);
 CREATE TRIGGER letter ON EVENT "order placed" WHERE REACHABLE BY letters WITH (channel = letters, hours = '10:00-12:00', cap = 1 PER 1d);
 CREATE TRIGGER topic ON SEGMENT top PRODUCE 'kafka://PEER/moves' WITH (tls = true, sasl = plain, user = 'Ann', password = $topic_password);
 

@@ -46,6 +46,11 @@ type Rules struct {
 	ChannelZone  string `json:"channel_zone,omitempty"`
 	ChannelCap   Quota  `json:"channel_cap,omitzero"`
 	ChannelCapOf string `json:"channel_cap_of,omitempty"`
+
+	// StepChannels is nil unless a later step has a channel of its own. It then has a name for each of Steps, or "" for the trigger's.
+	StepChannels []string `json:"step_channels,omitempty"`
+	// OfStepChannels has what AtStep returns, by those names. The catalog fills it from the declared channels.
+	OfStepChannels map[string]*Rules `json:"of_step_channels,omitempty"`
 }
 
 // OnChannel returns the rules together with the hours, the cap and the rate of a channel.

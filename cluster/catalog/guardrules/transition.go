@@ -43,4 +43,9 @@ const (
 	Unwanted               // it has the other direction, or is silent
 	OtherCause             // its cause is not among those of the rules
 	NoDue                  // it is an event whose AFTER cannot be computed
+
+	// These are Unwanted too. The contact has left the segment, and the trigger's channel does not reach it. They need cluster version 15.
+	LeftWithoutAddress
+	LeftWithoutConsent
+	LeftRefusing
 )

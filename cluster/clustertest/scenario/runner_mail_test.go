@@ -20,6 +20,7 @@ type inbox struct {
 
 	mu     sync.Mutex
 	status int
+	path   string // unless it is empty, requests to other paths are accepted
 	delay  time.Duration
 	keys   map[string]bool
 	unread []string
@@ -60,8 +61,12 @@ func (in *inbox) serve(w http.ResponseWriter, r *http.Request) {
 func (in *inbox) take(request *mailRequest, path string) (status int, delay time.Duration) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
+	status = in.status
+	if in.path != "" && in.path != path {
+		status = http.StatusOK
+	}
 	for _, mail := range request.Data.Transitions {
-		if in.status != http.StatusOK || in.keys[mail.Key] {
+		if status != http.StatusOK || in.keys[mail.Key] {
 			continue
 		}
 		in.keys[mail.Key] = true
@@ -72,13 +77,14 @@ func (in *inbox) take(request *mailRequest, path string) (status int, delay time
 		line += fmt.Sprintf(" to %s <%s> %s", mail.Contact, mail.Address, path)
 		in.unread = append(in.unread, strings.TrimSpace(line))
 	}
-	return in.status, in.delay
+	return status, in.delay
 }
 
 func (c *call) setReceiver() error {
 	c.inbox.mu.Lock()
 	defer c.inbox.mu.Unlock()
 	c.inbox.status = c.number("status", http.StatusOK)
+	c.inbox.path = c.options["path"]
 	c.inbox.delay = c.duration(c.options["delay"])
 	return nil
 }

@@ -111,7 +111,7 @@ var commands = map[string]command{
 	"pipe":     {run: (*call).writePipe, words: 1},
 	"wait":     {run: (*call).wait, words: 1},
 	"finish":   {run: (*call).finish, words: 1},
-	"receiver": {run: (*call).setReceiver, options: "status delay"},
+	"receiver": {run: (*call).setReceiver, options: "status delay path"},
 	"mails":    {run: (*call).mails, options: "after"},
 	"restart":  {run: (*call).restart, options: "folder", needsDisk: true},
 	"kill":     {run: (*call).kill, needsDisk: true},

@@ -149,7 +149,7 @@ func (l *Ledger) RecentMails(row uint32, channel string, period, now int64) (rec
 		recent.Count = len(slices.DeleteFunc(m.byRow.values(row), func(mail uint64) bool { return instantOf(mail) <= now-period }))
 	}
 	for _, q := range l.queues {
-		if q.Rules.Channel == channel && slices.ContainsFunc(q.attempted[row], func(it *item) bool { return it.open(now) }) {
+		if slices.ContainsFunc(q.attempted[row], func(it *item) bool { return q.channelOf(it) == channel && it.open(now) }) {
 			recent.Open = true
 		}
 	}

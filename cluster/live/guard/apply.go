@@ -1,10 +1,12 @@
 package guard
 
 import (
+	"cmp"
 	"container/heap"
 	"reflect"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/engine/incremental/transition"
 )
 
@@ -22,6 +24,11 @@ func (c applier) step(s *Step) {
 	q.failure = ""
 	if q.Rules.Channel != "" && s.ChannelKeep > 0 {
 		c.retain(q, c.channel(q.Rules.Channel), s.ChannelKeep)
+	}
+	for i, channel := range q.Rules.ChannelsOfSteps() {
+		if i < len(s.StepKeeps) && s.StepKeeps[i] > 0 {
+			c.retain(q, c.channel(channel), s.StepKeeps[i])
+		}
 	}
 	// Outcomes come first: a refusal takes a mail back, which may let another transition pass below.
 	for _, key := range s.Settled {
@@ -186,7 +193,7 @@ func (c applier) admit(q *queue, a *Arrival, early bool) {
 		if previous.outlasts(a) {
 			return
 		}
-		c.overtake(q, previous)
+		c.overtake(q, previous, cmp.Or(reasonsOfLeaving[a.Kind], Overtaken))
 	}
 	if q.restartsFlow(a) {
 		q.fired++
@@ -195,7 +202,7 @@ func (c applier) admit(q *queue, a *Arrival, early bool) {
 	}
 	q.finished.set(a.Row, nil, 0)
 	switch replayed := q.taken[a.Key]; {
-	case a.Kind == Unwanted:
+	case a.Kind == Unwanted, reasonsOfLeaving[a.Kind] != none:
 	case replayed != nil && q.Rules.OnEvent && q.isReplay(replayed, a):
 		replayed.overtaken = false
 	case replayed != nil && !q.Rules.OnEvent:
@@ -221,12 +228,29 @@ func (c applier) admit(q *queue, a *Arrival, early bool) {
 	}
 }
 
-// overtake notes that an item is no longer its contact's latest.
-func (c applier) overtake(q *queue, it *item) {
+// reasonsOfLeaving has the reason for what some kinds of arrivals overtake. It tells more than Overtaken would.
+var reasonsOfLeaving = map[ArrivalKind]Reason{
+	guardrules.LeftWithoutAddress: NoAddress,
+	guardrules.LeftWithoutConsent: NoConsent,
+	guardrules.LeftRefusing:       Refusal,
+}
+
+// KindOfLeaving returns the kind of the unwanted arrival of a contact who has left, and whom the channel bars for a reason or for none.
+func KindOfLeaving(barred Reason) ArrivalKind {
+	for kind, reason := range reasonsOfLeaving {
+		if reason == barred {
+			return kind
+		}
+	}
+	return Unwanted
+}
+
+// overtake notes that an item is no longer its contact's latest. why is the reason, if that holds it back.
+func (c applier) overtake(q *queue, it *item, why Reason) {
 	delete(q.latest, it.Contact)
 	it.overtaken = true
 	if q.Rules.Checks() && !it.taken() {
-		c.holdBack(q, it, Overtaken, 0)
+		c.holdBack(q, it, why, 0)
 	}
 }
 

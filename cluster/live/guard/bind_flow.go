@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -23,6 +24,7 @@ func (b *binder) flow(stmt *ast.CreateTrigger, r *Rules, sch *schema.Schema) {
 		r.Steps = append(r.Steps, wait)
 		length += wait
 	}
+	r.StepChannels = b.stepChannels(stmt.Steps, sch)
 	if stmt.Event != nil && length > 0 {
 		if ev, ok := sch.Event(stmt.Event.Name.Name); ok && ev.Keep > 0 && r.After+length >= ev.Keep.Milliseconds() {
 			b.fail(diag.New(diag.Invalid, stmt.Event.Name.At, "the events %s are kept for %s, so none would be left for the last step",
@@ -37,6 +39,25 @@ func (b *binder) flow(stmt *ast.CreateTrigger, r *Rules, sch *schema.Schema) {
 			b.fail(diag.New(diag.Invalid, g.RecordHoldout.At, "record_holdout needs record, with another event type").WithHint("write record = sent, record_holdout = held_out"))
 		}
 	}
+}
+
+// stepChannels returns Rules.StepChannels. Each must be declared, since a step has no other way to an address and a receiver.
+func (b *binder) stepChannels(steps []ast.FlowStep, sch *schema.Schema) (names []string) {
+	for i, step := range steps {
+		if step.Channel == nil {
+			continue
+		}
+		declared, err := bind.Channel(*step.Channel, sch)
+		if err != nil {
+			b.fail(err)
+			return nil
+		}
+		if names == nil {
+			names = make([]string, len(steps))
+		}
+		names[i] = declared.Name
+	}
+	return names
 }
 
 // holdout returns a percentage as a number of buckets.

@@ -137,8 +137,9 @@ func (s *Step) Encode() []byte {
 	e.Uint(s.Page)
 	encodeKeys(e, s.Retry)
 	e.Uint(uint64(s.Take))
-	// Without the last six parts, the bytes are those of the oldest logs.
-	hasVerdicts := len(s.Verdicts) > 0 || !s.Addresses.isEmpty()
+	// Without the last seven parts, the bytes are those of the oldest logs.
+	hasAddresses := !s.Addresses.isEmpty() || len(s.StepKeeps) > 0
+	hasVerdicts := len(s.Verdicts) > 0 || hasAddresses
 	hasBarred := len(s.Barred) > 0 || hasVerdicts
 	ofEvents := s.Early || len(s.Unmet)+len(s.Missing)+len(s.Values) > 0 || hasBarred
 	if len(s.Overtaken) > 0 || ofEvents {
@@ -158,8 +159,11 @@ func (s *Step) Encode() []byte {
 	if hasVerdicts {
 		encodeBarred(e, s.Verdicts)
 	}
-	if !s.Addresses.isEmpty() {
+	if hasAddresses {
 		s.Addresses.encode(e)
+	}
+	if len(s.StepKeeps) > 0 {
+		encodeList(e, s.StepKeeps, e.Int)
 	}
 	return e.B
 }
@@ -198,6 +202,9 @@ func decodeStep(d *section.Decoder) (*Step, error) {
 	}
 	if d.Left() > 0 {
 		s.Addresses = decodeAddresses(d)
+	}
+	if d.Left() > 0 {
+		s.StepKeeps = decodeList(d, d.Int)
 	}
 	return s, d.Err()
 }

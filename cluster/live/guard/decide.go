@@ -22,17 +22,17 @@ const (
 // offerRound is the state of one step while it examines items.
 type offerRound struct {
 	applier
-	rows     map[uint32]bool // the rows of the contacts that this step has offered
-	deferred []*item         // they return to the heap when the step ends
-	open     map[uint32]bool // caches openOnChannel; nil until it is needed
-	values   string          // of Step.Values, those of the item at hand
-	barred   map[Key]Reason  // Step.Verdicts
-	shared   map[Key]int     // Addresses.Shared
+	rows     map[uint32]bool            // the rows of the contacts that this step has offered
+	deferred []*item                    // they return to the heap when the step ends
+	open     map[string]map[uint32]bool // caches openOnChannel
+	values   string                     // of Step.Values, those of the item at hand
+	barred   map[Key]Reason             // Step.Verdicts
+	shared   map[Key]int                // Addresses.Shared
 }
 
 // offer carries out the Retry and the Take of a step.
 func (c applier) offer(q *queue, s *Step) {
-	o := &offerRound{applier: c, rows: map[uint32]bool{}, barred: map[Key]Reason{}, shared: map[Key]int{}}
+	o := &offerRound{applier: c, rows: map[uint32]bool{}, open: map[string]map[uint32]bool{}, barred: map[Key]Reason{}, shared: map[Key]int{}}
 	for _, mails := range s.Addresses.Shared {
 		o.shared[mails.Key] = mails.Count
 	}
@@ -102,7 +102,7 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 	case o.rows[it.Row] && (reason == Once || reason == Every || reason == Cap):
 		reason = Turn
 		until = it.ready
-	case reason == Cap && o.capAwaitsOutcome(q, it.Row):
+	case reason == Cap && o.capAwaitsOutcome(q.Rules.AtStep(it.Step), it.Row):
 		reason = Turn
 		until = o.now + outcomeWait
 	}
@@ -118,7 +118,7 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 		q.detach(it)
 		q.taken[it.Key] = it
 		o.rows[it.Row] = true
-		o.count(q, it, attempt{step: q.step, uncertain: uncertain, at: o.now, channel: q.Rules.Channel, values: o.values})
+		o.count(q, it, attempt{step: q.step, uncertain: uncertain, at: o.now, channel: q.channelOf(it), values: o.values})
 		return true
 	}
 	// The item is not offered. An earlier attempt that may have arrived counts again, with its old time.
@@ -128,7 +128,7 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 		o.presumeSent(q, it, o.values, o.barred[it.Key])
 	}
 	if reason == Failed {
-		r := &q.Rules
+		r := q.Rules.AtStep(it.Step)
 		q.failure = cmp.Or(o.failureOf(q, it, r.Zone), o.failureOf(q, it, r.Cap.Attribute), o.failureOf(q, it, r.ChannelZone), o.failureOf(q, it, r.ChannelCap.Attribute))
 	}
 	if !reason.Waits() {
@@ -146,9 +146,9 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 }
 
 // capAwaitsOutcome says that a cap counts a mail of a row whose request is in flight.
-func (o *offerRound) capAwaitsOutcome(q *queue, row uint32) bool {
-	for _, limit := range q.Rules.Caps() {
-		if limit.Of != "" && o.awaitsRecord(row, limit.Of) || limit.Of == "" && limit.Given() && o.openOnChannel(q.Rules.Channel)[row] {
+func (o *offerRound) capAwaitsOutcome(r *Rules, row uint32) bool {
+	for _, limit := range r.Caps() {
+		if limit.Of != "" && o.awaitsRecord(row, limit.Of) || limit.Of == "" && limit.Given() && o.openOnChannel(r.Channel)[row] {
 			return true
 		}
 	}
@@ -157,21 +157,22 @@ func (o *offerRound) capAwaitsOutcome(q *queue, row uint32) bool {
 
 // openOnChannel returns the rows that have a mail on a channel whose request is in flight, so that a refusal would take it back.
 func (o *offerRound) openOnChannel(channel string) map[uint32]bool {
-	if o.open != nil {
-		return o.open
+	if rows := o.open[channel]; rows != nil {
+		return rows
 	}
-	o.open = map[uint32]bool{}
+	rows := map[uint32]bool{}
+	o.open[channel] = rows
 	for _, q := range o.queues {
-		if q.Rules.Channel != channel {
+		if !q.Rules.SendsOn(channel) {
 			continue
 		}
 		for _, it := range q.taken {
-			if it.open(o.now) && !o.contactDeleted(&it.Transition) {
-				o.open[it.Row] = true
+			if q.channelOf(it) == channel && it.open(o.now) && !o.contactDeleted(&it.Transition) {
+				rows[it.Row] = true
 			}
 		}
 	}
-	return o.open
+	return rows
 }
 
 // awaitsOutcome says that an item was deferred until another trigger's request is answered. A later transition of its contact may
@@ -185,7 +186,7 @@ func (c applier) decide(q *queue, it *item) (why Reason, until int64) {
 	if why, until := c.decideByState(q, it); why != none {
 		return why, until
 	}
-	if c.failureOf(q, it, q.Rules.Cap.Attribute) != "" || c.failureOf(q, it, q.Rules.ChannelCap.Attribute) != "" {
+	if r := q.Rules.AtStep(it.Step); c.failureOf(q, it, r.Cap.Attribute) != "" || c.failureOf(q, it, r.ChannelCap.Attribute) != "" {
 		return Failed, 0
 	}
 	// The mails come last: every and cap judge the moment of sending, and a mail may have expired by the time that the hours begin.
@@ -194,7 +195,7 @@ func (c applier) decide(q *queue, it *item) (why Reason, until int64) {
 
 // decideByState is the part of decide that does not depend on the contact's mails.
 func (c applier) decideByState(q *queue, it *item) (why Reason, until int64) {
-	r := &q.Rules
+	r, atStep := &q.Rules, q.Rules.AtStep(it.Step)
 	gone := c.contactDeleted(&it.Transition)
 	switch {
 	case it.leaving, c.awaitsMerge(q, it) && c.now < r.ExpiresAt(&it.Transition):
@@ -212,13 +213,13 @@ func (c applier) decideByState(q *queue, it *item) (why Reason, until int64) {
 		return Expired, 0
 	case (r.Delayed || it.Step > 0) && c.now < it.Due+r.DelayOf(&it.Transition): // the delay was made longer after a first attempt
 		return Delay, it.Due + r.DelayOf(&it.Transition)
-	case (r.Checks() || r.OnEvent || r.HasCapOfEvents()) && !gone && c.shard.Unsettled(it.Row, q.Segment):
+	case (r.Checks() || r.OnEvent || atStep.HasCapOfEvents()) && !gone && c.shard.Unsettled(it.Row, q.Segment):
 		return Operation, c.now + unsettledWait
 	}
-	if why, until := c.decideByHours(q, it, r.Hours, r.Zone); why != none {
+	if why, until := c.decideByHours(q, it, atStep.Hours, atStep.Zone); why != none {
 		return why, until
 	}
-	return c.decideByHours(q, it, r.ChannelHours, r.ChannelZone)
+	return c.decideByHours(q, it, atStep.ChannelHours, atStep.ChannelZone)
 }
 
 func (c applier) decideByHours(q *queue, it *item, hours Hours, zone string) (why Reason, until int64) {
@@ -274,10 +275,11 @@ func (c applier) decideByMails(q *queue, it *item) (why Reason, until int64) {
 	case had && r.Every > 0 && c.now < last+r.Every:
 		return Every, last + r.Every
 	}
-	if why, until := c.decideByCap(row, r.Cap, r.CapOf, r.Channel); why != none {
+	atStep := r.AtStep(it.Step)
+	if why, until := c.decideByCap(row, atStep.Cap, atStep.CapOf, atStep.Channel); why != none {
 		return why, until
 	}
-	return c.decideByCap(row, r.ChannelCap, r.ChannelCapOf, r.Channel)
+	return c.decideByCap(row, atStep.ChannelCap, atStep.ChannelCapOf, atStep.Channel)
 }
 
 // decideByCap applies one cap, which counts the events of a type, or without one the mails on a channel.
@@ -411,7 +413,7 @@ func (c applier) dropOmitted(q *queue, it *item) {
 func (c applier) holdBack(q *queue, it *item, why Reason, until int64) {
 	c.discard(q, it)
 	q.recordHeld(Held{Transition: it.Transition, Reason: why, Since: c.now, Until: until})
-	if it.Step > 0 && skipsOnlyItsStep(why) {
+	if it.Step > 0 && q.skipsOnlyItsStep(why) {
 		c.advance(q, it, c.now)
 	}
 }

@@ -38,8 +38,14 @@ func (c applier) advance(q *queue, it *item, at int64) {
 	q.add(&item{Transition: next, order: q.arrived, ready: q.Rules.ReadyAt(&next), waitsFor: Delay, inherited: it.inherited})
 }
 
-// skipsOnlyItsStep says whether a flow goes on after a later step was held back for a reason.
-func skipsOnlyItsStep(why Reason) bool { return why == StepCondition || why == Cap || why == Expired }
+// skipsOnlyItsStep says whether a flow goes on after a later step was held back for a reason. If all steps are on one channel, a contact
+// whom it no longer reaches has left the flow. Otherwise the next step may be on a channel that does.
+func (q *queue) skipsOnlyItsStep(why Reason) bool {
+	if why == NoAddress || why == NoConsent || why == Refusal {
+		return len(q.Rules.StepChannels) > 0
+	}
+	return why == StepCondition || why == Cap || why == Expired
+}
 
 // recordHeldOut stores that the contact of an item would have got the first step now, but for the hold-out.
 func (c applier) recordHeldOut(q *queue, it *item, values string) {

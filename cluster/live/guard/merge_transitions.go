@@ -45,7 +45,7 @@ func (c applier) inheritTransition(id string, trigger uint64, t Transition, targ
 	own := q.latest[id]
 	if own != nil && own.inherited && own.At == t.At {
 		if !target.Holds {
-			c.overtake(q, own)
+			c.overtake(q, own, Overtaken)
 		}
 		return
 	}
@@ -54,7 +54,7 @@ func (c applier) inheritTransition(id string, trigger uint64, t Transition, targ
 		return
 	}
 	if own != nil {
-		c.overtake(q, own)
+		c.overtake(q, own, Overtaken)
 	}
 	q.arrived++
 	q.add(&item{Transition: t, order: q.arrived, ready: q.Rules.ReadyAt(&t), waitsFor: Delay, inherited: q.FollowsMerges})

@@ -159,6 +159,9 @@ func (q *queue) omits(it *item) bool {
 	return it.Entered && q.OmitsEntered || !it.Entered && q.OmitsLeft || int(it.Step) > len(q.Rules.Steps)
 }
 
+// channelOf returns the channel on which the mail of an item counts, or "".
+func (q *queue) channelOf(it *item) string { return q.Rules.AtStep(it.Step).Channel }
+
 // omitsCause says that the option causes excludes an item. Listed members have no cause, and always pass.
 func (q *queue) omitsCause(it *item) bool { return !it.Initial && !q.Rules.Chooses(it.Cause) }
 

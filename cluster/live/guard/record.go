@@ -46,7 +46,7 @@ func (c applier) record(q *queue, it *item) {
 	}
 	c.shard.Record(Mail{
 		Transition: it.Transition, SentAt: it.attempt.at, Since: cmp.Or(q.Campaign.SentAt, it.At), RecordAs: q.Rules.Record, Trigger: q.Name,
-		Channel: q.Rules.Channel, Segment: q.Segment, Values: it.attempt.values, IsOfFlow: q.Rules.IsFlow(),
+		Channel: q.channelOf(it), Segment: q.Segment, Values: it.attempt.values, IsOfFlow: q.Rules.IsFlow(),
 	})
 }
 
@@ -109,7 +109,7 @@ func (c applier) holdsPlace(q *queue, it *item, earlier *attempt) bool {
 	if earlier == nil || !earlier.uncertain {
 		return false
 	}
-	for _, limit := range q.Rules.Caps() {
+	for _, limit := range q.Rules.AtStep(it.Step).Caps() {
 		if limit.Of != "" && limit.Of == q.Rules.Record && earlier.at > c.now-limit.Per && c.capOf(limit.Quota, it.Row) > 0 {
 			return true
 		}

@@ -241,6 +241,29 @@ func (l *Ledger) List(trigger uint64, now int64) (list []Held) {
 	return append(list, q.recentHeld[max(len(q.recentHeld)-maxListed, 0):]...)
 }
 
+// OfContact is List for one contact, by the ids of all triggers and in no order. It reads every pending item of the shard.
+func (l *Ledger) OfContact(id string, now int64) map[uint64][]Held {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	found := map[uint64][]Held{}
+	for trigger, q := range l.queues {
+		if q.keepsUnanswered() {
+			continue
+		}
+		for it := range q.all {
+			if it.Contact == id && !it.parked && !l.contactDeleted(&it.Transition) {
+				found[trigger] = append(found[trigger], it.held(now))
+			}
+		}
+		for _, h := range q.recentHeld {
+			if h.Contact == id {
+				found[trigger] = append(found[trigger], h)
+			}
+		}
+	}
+	return found
+}
+
 // Join makes one list of those of all shards: what waits in the order in which it is sent, then what was held back, the latest first.
 func Join(lists [][]Held) []Held {
 	var waiting, held []Held

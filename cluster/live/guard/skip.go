@@ -48,13 +48,13 @@ func (c applier) presumeSent(q *queue, it *item, values string, barred Reason) {
 	byMails, _ := then.decideByMails(q, it)
 	switch why := cmp.Or(byMails, barred); {
 	case why == none:
-		c.count(q, it, attempt{uncertain: true, at: at, channel: q.Rules.Channel, values: values})
+		c.count(q, it, attempt{uncertain: true, at: at, channel: q.channelOf(it), values: values})
 		c.record(q, it)
 		q.setAttempt(it, nil) // the mail stays counted, and takes nothing of today's rate
 		c.advance(q, it, at)
 	case why == HeldOut:
 		then.recordHeldOut(q, it, values)
-	case it.Step > 0 && skipsOnlyItsStep(why):
+	case it.Step > 0 && q.skipsOnlyItsStep(why):
 		c.advance(q, it, at)
 	}
 }

@@ -26,6 +26,8 @@ type Step struct {
 	Number  uint64 // from 1 on
 	// ChannelKeep is the longest period of any cap on the trigger's channel, ms.
 	ChannelKeep int64
+	// StepKeeps is the same for each of Rules.ChannelsOfSteps.
+	StepKeeps []int64
 
 	Open *Opening
 

@@ -27,10 +27,11 @@ func (s *sender) attempt(r *request) error {
 	defer cancel()
 	s.status.update(func(st *Status) { st.flight = &flight{r.transitions, cancel} })
 	defer s.status.update(func(st *Status) { st.flight = nil })
-	if s.producer != nil {
-		return s.producer.Produce(ctx, r.message.records)
+	way := s.routeOf(&r.transitions[0])
+	if way.producer != nil {
+		return way.producer.Produce(ctx, r.message.records)
 	}
-	return r.message.outcome(r.message.explain(s.poster.Post(ctx, r.message.post), s.trigger))
+	return r.message.outcome(r.message.explain(s.poster.Post(ctx, r.message.post), way.trigger))
 }
 
 // skipAccepted notes as delivered the transitions that an earlier sender has delivered without saving that, and returns the others.

@@ -20,14 +20,6 @@ import (
 
 // This file has what a sender does differently for a trigger whose requests have a form of their own (cluster/live/trigger/requestform).
 
-// parseForm sets the sender's form, if its trigger has one.
-func (s *sender) parseForm() (err error) {
-	if len(s.trigger.Request) > 0 {
-		s.form, err = requestform.Parse(s.trigger.Request)
-	}
-	return err
-}
-
 // batchSize returns how many transitions have their outcome saved together. Where each is a request, a batch is one too: a pause
 // or a failure in the middle of a batch repeats all of it, and such receivers know no keys.
 func (s *sender) batchSize() int {
@@ -35,28 +27,6 @@ func (s *sender) batchSize() int {
 		return 1
 	}
 	return s.trigger.Batch
-}
-
-// firstRequest divides transitions into those of the first request and the rest. A contact stands in a request once at most, since
-// another system may apply its entries in any order, and no transition passes an earlier one of its contact.
-func (s *sender) firstRequest(part []catalog.Transition) (first, rest []catalog.Transition) {
-	if s.form == nil {
-		return part, nil
-	}
-	template := s.form.For(part[0].Entered)
-	if template.Single() {
-		return part[:1], part[1:]
-	}
-	seen := map[string]bool{}
-	for _, tr := range part {
-		if s.form.For(tr.Entered) == template && !seen[tr.Contact] {
-			first = append(first, tr)
-		} else {
-			rest = append(rest, tr)
-		}
-		seen[tr.Contact] = true
-	}
-	return first, rest
 }
 
 // unfitError says which transitions cannot be put into a request, by their keys, and why.

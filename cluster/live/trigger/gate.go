@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -106,7 +107,7 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 		return nil, err
 	}
 	campaign := g.campaignSettings()
-	readsZones := g.rules.Zone != "" || g.rules.ChannelZone != ""
+	readsZones := slices.ContainsFunc(g.rules.AtAllSteps(), func(r *guard.Rules) bool { return r.Zone != "" || r.ChannelZone != "" })
 	// Last, replace exactly the senders that were read.
 	for shard, step := range steps {
 		step.Open = &guard.Opening{
@@ -191,11 +192,16 @@ func (g *gate) apply(ctx context.Context, steps shardSteps) (offers []guard.Tran
 	if g.rules.Channel != "" {
 		keep = g.catalog.ChannelKeep(g.trigger.Base, g.rules.Channel)
 	}
+	var stepKeeps []int64
+	for _, channel := range g.rules.ChannelsOfSteps() {
+		stepKeeps = append(stepKeeps, g.catalog.ChannelKeep(g.trigger.Base, channel))
+	}
 	err = eachShard(steps, func(shard int, step *guard.Step) error {
 		step.Trigger = g.trigger.ID
 		step.Sender = g.id
 		step.Number = g.steps
 		step.ChannelKeep = keep
+		step.StepKeeps = stepKeeps
 		report, err := g.ledgers.Step(graceCtx, shard, step)
 		if err == nil && report.Sender != g.id {
 			err = errOtherSender

@@ -95,6 +95,7 @@ func (g *gate) admit(ctx context.Context, page []Transition) error {
 		return err
 	}
 	arrivals, skipped := g.arrivals(page)
+	g.explainLeaving(ctx, arrivals)
 	after, burst := page[len(page)-1].After, g.burst
 	var progress catalog.Progress
 	if g.rules.Brake.Given() {

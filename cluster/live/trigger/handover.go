@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/live/guard"
+	"github.com/musterdb/muster/engine/incremental/transition"
 )
 
 // A flow or a trigger on a declared channel checks each recipient before each offer, since an offer counts as a mail if its sender dies.
@@ -162,7 +163,7 @@ func (s *sender) readRecipients(ctx context.Context, part []catalog.Transition) 
 
 // whyBarred returns why a recipient must not get a mail now, or 0.
 func (s *sender) whyBarred(r Recipient) guard.Reason {
-	if r.Address != "" && s.catalog.Standing(s.trigger.Base, s.trigger.Guards.Channel, r.Contact, r.Address).Deciding(r.Barred != guard.NoConsent).Refuses() {
+	if r.Address != "" && s.catalog.Standing(s.trigger.Base, r.Channel, r.Contact, r.Address).Deciding(r.Barred != guard.NoConsent).Refuses() {
 		return guard.Refusal
 	}
 	return r.Barred
@@ -173,7 +174,7 @@ func (g *gate) holdBarred(ctx context.Context, b *batch, part []catalog.Transiti
 	steps := shardSteps{}
 	for i, tr := range part {
 		why := g.whyBarred(recipients[i])
-		if why == 0 && g.trigger.OnDeclaredChannel() && g.lostContact(&tr) {
+		if why == 0 && g.trigger.DeclaredChannelAt(tr.Step) != "" && g.lostContact(&tr) {
 			why = guard.NoAddress
 		}
 		if why == 0 {
@@ -193,6 +194,31 @@ func (g *gate) holdBarred(ctx context.Context, b *batch, part []catalog.Transiti
 	}
 	_, err = g.exchange(ctx, steps)
 	return free, theirs, err
+}
+
+// explainLeaving marks the arrivals of those who have left the segment and whom the channel does not reach. With REACHABLE BY in a segment,
+// an opt-out ends a flow that way. The marks change only the reason of what is held back, so a failed check leaves them out.
+func (g *gate) explainLeaving(ctx context.Context, arrivals []guard.Arrival) {
+	t := g.trigger
+	mayOvertake := g.waiting() > 0 || slices.ContainsFunc(arrivals, func(a guard.Arrival) bool { return a.Kind == guard.Wanted })
+	if !mayOvertake || t.Left || !g.rules.Checks() || !t.OnDeclaredChannel() || g.catalog.ClusterVersion() < catalog.VersionOfSafeDefaults {
+		return
+	}
+	var leavers []*guard.Arrival
+	var part []catalog.Transition
+	for i := range arrivals {
+		if a := &arrivals[i]; !a.Entered && a.Cause != transition.Delete && a.Cause != transition.Merge {
+			leavers = append(leavers, a)
+			part = append(part, fromLedger(&a.Transition))
+		}
+	}
+	if len(part) == 0 {
+		return
+	}
+	recipients, err := g.host.Reachable(ctx, t, part)
+	for i := 0; err == nil && i < len(recipients); i++ {
+		leavers[i].Kind = guard.KindOfLeaving(g.whyBarred(recipients[i]))
+	}
 }
 
 func (g *gate) noteUnchecked(r Recipient) {

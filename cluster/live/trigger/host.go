@@ -32,7 +32,7 @@ type Host interface {
 	// Recipients says for each of some transitions whether a trigger may hand it over now, but for the refusals of addresses. It sees
 	// all writes that were acknowledged before the call.
 	Recipients(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]Recipient, error)
-	// Reachable is Recipients for the channel alone.
+	// Reachable is Recipients for the channels alone.
 	Reachable(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]Recipient, error)
 	// Addresses returns what reads the addresses on the channel of a campaign's trigger.
 	Addresses(t *catalog.Trigger) Addresses
@@ -109,7 +109,8 @@ type Mail struct {
 // Recipient is a contact at the moment of handing over.
 type Recipient struct {
 	Contact string       // set together with Address
-	Address string       // on the trigger's channel
+	Channel string       // likewise; that of the transition's step
+	Address string       // on that channel
 	Barred  guard.Reason // 0 if the mail may go
 	Error   string       // why, if that is guard.Failed
 }

@@ -98,8 +98,9 @@ func (s *sender) message(ctx context.Context, from string, transitions []catalog
 	return s.messageWith(from, transitions, objects)
 }
 
-// messageWith is message with fields that were read before.
+// messageWith is message with fields that were read before. The transitions have one route.
 func (s *sender) messageWith(from string, transitions []catalog.Transition, objects []json.RawMessage) (*message, error) {
+	way := s.routeOf(&transitions[0])
 	b := body{Type: "segment.transitions", Timestamp: calendar.FormatTimestamp(transitions[0].At)}
 	b.Data.Trigger = s.trigger.Name
 	b.Data.From = from
@@ -108,8 +109,8 @@ func (s *sender) messageWith(from string, transitions []catalog.Transition, obje
 		b.Type = "event.transitions"
 		b.Data.Event = on.Event
 	}
-	if s.trigger.SharesReceiver {
-		b.Data.Channel = s.trigger.Guards.Channel
+	if way.trigger.SharesReceiver {
+		b.Data.Channel = way.trigger.Guards.Channel
 	}
 	size := 0
 	for i, tr := range transitions {
@@ -122,7 +123,7 @@ func (s *sender) messageWith(from string, transitions []catalog.Transition, obje
 		if len(tr.Event) > 0 {
 			out.Time = calendar.FormatTimestamp(s.mails[mailIDOf(&tr)].Time)
 		}
-		if s.trigger.SharesReceiver { // another receiver gets only the fields that its trigger names
+		if way.trigger.SharesReceiver { // another receiver gets only the fields that its trigger names
 			out.Address = s.addresses[tr.Contact]
 		}
 		if len(s.trigger.Rules().Steps) > 0 {
@@ -140,11 +141,11 @@ func (s *sender) messageWith(from string, transitions []catalog.Transition, obje
 			return nil, err
 		}
 	}
-	if s.trigger.Produces() {
+	if way.trigger.Produces() {
 		return b.asRecords()
 	}
-	m, err := b.asPost(s.trigger)
-	if err == nil && s.form != nil {
+	m, err := b.asPost(way.trigger)
+	if err == nil && way.form != nil {
 		err = s.applyForm(m, &b)
 	}
 	return m, err

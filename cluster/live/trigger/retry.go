@@ -257,6 +257,12 @@ func (s *sender) giveUpEarly(ctx context.Context, b *batch, part []catalog.Trans
 	if b.rejected(failure) && (len(part) > 1 || enough) {
 		return failure, nil
 	}
+	// The outage of a step's receiver must not stop the steps on other channels. What is parked for it is resent when it is back.
+	if enough && s.isOfStepChannel(&part[0]) && !mayBeOfMember(statusOf(failure)) && statusOf(failure) != http.StatusTooManyRequests {
+		if waiting, err := s.othersWait(ctx, part[0].Contact); waiting || err != nil {
+			return failure, err
+		}
+	}
 	switch several := len(contactsOf(part)) > 1; {
 	case !mayBeOfMember(statusOf(failure)):
 		return nil, nil

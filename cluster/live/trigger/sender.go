@@ -36,7 +36,7 @@ type sender struct {
 	timers    *timers
 	requests  context.Context // see worker
 	stream    Stream
-	producer  Producer          // nil for a trigger that posts
+	routes    map[string]*route // by the channels of steps, and the trigger's own under ""
 	gate      *gate             // nil for a trigger that never had guards
 	form      *requestform.Form // nil for a trigger whose requests have the usual form
 	testing   bool              // it only builds the request of TEST TRIGGER
@@ -64,16 +64,13 @@ func (s *sender) run(ctx context.Context) (err error) {
 		st.Failing = false
 		st.forgetBrake(t)
 	})
-	if err := s.parseForm(); err != nil {
+	if err := s.findRoutes(); err != nil {
 		return err
 	}
 	s.notBefore = s.timers.retryAfter
-	if t.Produces() {
-		s.producer, err = s.host.Producer(t)
-		if err != nil {
-			return err
-		}
-		defer s.producer.Close()
+	defer s.closeProducers()
+	if err := s.openProducers(); err != nil {
+		return err
 	}
 	s.stream, err = s.host.Open(ctx, t)
 	if err == nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"encoding/json"
 	"errors"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -17,8 +18,18 @@ import (
 // madeUpContact is the id in a test that names no contact.
 const madeUpContact = "test"
 
+// Test says what TEST TRIGGER pretends.
+type Test struct {
+	Contact string // empty for a made-up one, whose fields are null
+	Entered bool
+	Step    uint8  // the first is 0
+	Address string // unless it is empty, it replaces the contact's
+	Variant string // unless it is empty, it replaces the field variant
+}
+
 // TestMessage is the request of TEST TRIGGER.
 type TestMessage struct {
+	To      *catalog.Trigger // has the receiver of the tested step
 	Post    webhook.Message
 	Path    string          // what the option path has added to the trigger's URL
 	Records []broker.Record // instead of Post
@@ -29,22 +40,31 @@ type TestMessage struct {
 // UnfitError says why a test's transition cannot be put into a request.
 type UnfitError struct{ error }
 
-// TestMessage builds the request that a trigger would make if a contact entered or left now, marked as a test. Without a contact it
-// is about a made-up one, whose fields are null. It touches neither the trigger's sender nor its ledgers.
-func (d *Dispatcher) TestMessage(ctx context.Context, t *catalog.Trigger, contact string, entered bool, now int64) (*TestMessage, error) {
-	s := &sender{Dispatcher: d, trigger: t, testing: true}
-	if err := s.parseForm(); err != nil {
+// TestMessage builds the request that a trigger would make if a contact entered or left now, marked as a test. It touches neither the
+// trigger's sender nor its ledgers.
+func (d *Dispatcher) TestMessage(ctx context.Context, t *catalog.Trigger, test Test, now int64) (*TestMessage, error) {
+	s := &sender{Dispatcher: d, trigger: t, testing: true, addresses: map[string]string{}}
+	if err := s.findRoutes(); err != nil {
 		return nil, err
 	}
 	// The key is random, so the receiver neither skips the test nor a real transition after it.
-	tr := catalog.Transition{Key: digest([]byte(rand.Text())), Contact: cmp.Or(contact, madeUpContact), Entered: entered, At: now, Due: now, Cause: transition.Write}
-	if err := s.readTestedMail(ctx, &tr, contact); err != nil {
+	tr := catalog.Transition{
+		Key: digest([]byte(rand.Text())), Contact: cmp.Or(test.Contact, madeUpContact), Entered: test.Entered, At: now, Due: now,
+		Cause: transition.Write, Step: test.Step,
+	}
+	if err := s.readTestedMail(ctx, &tr, test.Contact); err != nil {
 		return nil, err
 	}
-	if err := s.checkTested(ctx, contact); err != nil {
+	if err := s.checkTested(ctx, test); err != nil {
 		return nil, err
 	}
-	m, err := s.message(ctx, "", []catalog.Transition{tr}, []string{contact})
+	if test.Address != "" {
+		s.addresses[tr.Contact] = test.Address
+	}
+	if mail := s.mails[mailIDOf(&tr)]; mail != nil && test.Variant != "" {
+		mail.Fields = withVariant(mail.Fields, test.Variant)
+	}
+	m, err := s.message(ctx, "", []catalog.Transition{tr}, []string{test.Contact})
 	if _, unfit := errors.AsType[*unfitError](err); unfit || errors.Is(err, ErrTooLarge) {
 		return nil, UnfitError{err}
 	}
@@ -52,7 +72,16 @@ func (d *Dispatcher) TestMessage(ctx context.Context, t *catalog.Trigger, contac
 		return nil, err
 	}
 	m.post.Test = true
-	return &TestMessage{Post: m.post, Path: m.path, Records: m.records, message: m}, nil
+	return &TestMessage{To: s.routeOf(&tr).trigger, Post: m.post, Path: m.path, Records: m.records, message: m}, nil
+}
+
+// withVariant replaces one of the fields of a campaign's mail.
+func withVariant(fields json.RawMessage, variant string) json.RawMessage {
+	values := map[string]json.RawMessage{}
+	_ = json.Unmarshal(fields, &values) // the host has written it
+	values["variant"], _ = json.Marshal(variant)
+	replaced, _ := json.Marshal(values)
+	return replaced
 }
 
 // readTestedMail gives the test of a trigger on events its event and its mail. A draft has no plan yet, so the event is made up, and the
@@ -83,12 +112,19 @@ func madeUpEvent(now int64) eventref.Ref {
 	return eventref.Ref(event.Append(nil))
 }
 
-// checkTested refuses a contact whom the trigger's channel must not reach. The receiver may take a test for a real mail.
-func (s *sender) checkTested(ctx context.Context, contact string) error {
-	if contact == "" || !s.trigger.OnDeclaredChannel() {
+// checkTested refuses a contact or an address that the step's channel must not reach. The receiver may take a test for a real mail.
+func (s *sender) checkTested(ctx context.Context, test Test) error {
+	channel := s.trigger.DeclaredChannelAt(test.Step)
+	if channel == "" {
 		return nil
 	}
-	found, err := s.readRecipients(ctx, []catalog.Transition{{Contact: contact}})
+	if s.whyBarred(Recipient{Channel: channel, Address: test.Address}) != 0 {
+		return UnfitError{errors.New("its channel refuses this address")}
+	}
+	if test.Contact == "" {
+		return nil
+	}
+	found, err := s.readRecipients(ctx, []catalog.Transition{{Contact: test.Contact, Step: test.Step}})
 	if err != nil {
 		return err
 	}

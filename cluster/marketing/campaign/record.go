@@ -17,7 +17,7 @@ func WithMailProperties(sch *schema.Schema, rules *guardrules.Rules) (next *sche
 	if len(rules.Steps) > 0 {
 		props = append(props, schema.Property{Name: names.MailStep, Type: schema.Type{Kind: schema.KindInt}})
 	}
-	if slices.ContainsFunc(sch.Channels, func(ch schema.Segment) bool { return ch.Name == rules.Channel }) {
+	if slices.ContainsFunc(sch.Channels, func(ch schema.Segment) bool { return rules.SendsOn(ch.Name) }) {
 		props = append(props, schema.Property{Name: names.MailChannel, Type: text})
 	}
 	next = sch

@@ -19,6 +19,7 @@ type Status struct {
 	Waiting, HeldBack int64
 	HeldBackBy        string // the reasons, each with its count
 	Error             string
+	IsFailing         bool // its receiver accepts nothing at present
 }
 
 // StatusOf joins a campaign's stored counts and those of its triggers. The maps are by the ids of triggers.
@@ -31,8 +32,10 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 	s.Failed += parked
 	var followUps, parkedFollowUps int64
 	var hold string
+	var isFailing bool
 	for _, t := range triggers {
 		hold = cmp.Or(hold, senders[t.ID].Hold)
+		isFailing = isFailing || senders[t.ID].Failing
 		delivered := int64(max(t.Delivered, senders[t.ID].Delivered))
 		s.Error = cmp.Or(strings.ReplaceAll(strings.Split(t.Reason, ", and RESUME TRIGGER")[0], "RESUME TRIGGER", "RESUME CAMPAIGN"), s.Error, explained(senders[t.ID]))
 		if t.Campaign.Fallback {
@@ -78,6 +81,7 @@ func StatusOf(c *catalog.Campaign, triggers []*catalog.Trigger, senders map[uint
 		s.State = "scheduled"
 	default:
 		s.State = "sending"
+		s.IsFailing = isFailing
 	}
 	return s
 }

@@ -21,7 +21,8 @@ type naming struct {
 func (r Record) channelsOf(n naming) []string {
 	ofMail := r.channelsOfMail(n.campaign)
 	// A trigger that follows a campaign up repeats its name, and may send on another channel.
-	if ofTrigger := r.channelsOfMail(n.trigger); len(ofTrigger) > 0 && !slices.Contains(ofMail, ofTrigger[0]) {
+	isOther := func(channel string) bool { return !slices.Contains(ofMail, channel) }
+	if ofTrigger := r.channelsOfMail(n.trigger); slices.ContainsFunc(ofTrigger, isOther) {
 		ofMail = ofTrigger
 	}
 	named, isDeclared := r.base.Channel(n.channel)
@@ -45,7 +46,7 @@ func (r Record) channelsOfMail(name string) []string {
 		return campaign.Channels
 	}
 	if t := r.node.Catalog().Trigger(r.base.Base, name); t != nil && t.OnDeclaredChannel() {
-		return []string{t.Rules().Channel}
+		return t.DeclaredChannels()
 	}
 	return nil
 }

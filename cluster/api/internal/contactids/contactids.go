@@ -123,6 +123,8 @@ func (f *finder) statement(stmt ast.Stmt) {
 		f.values(s.Contact)
 	case *ast.ExplainContact:
 		f.values(s.ID)
+	case *ast.ShowHeld:
+		f.values(s.Contact)
 	case *ast.TestTrigger:
 		f.values(s.Contact)
 	case *ast.CreateSegment:

@@ -41,6 +41,7 @@ var (
 		columnsOf(intColumn, "version", "recipients", "held_out", "waiting", "sent", "held_back", "failed", "fallback_sent"),
 		columnsOf(timeColumn, "first_due", "last_due"), columnsOf(textColumn, "last_error"), columnsOf(timeColumn, "created_at", "sent_at"),
 		columnsOf(textColumn, "audience"), columnsOf(textColumn, ast.CampaignOptions...), columnsOf(textColumn, "held_back_by"),
+		columnsOf(arrow.FixedWidthTypes.Boolean, "retrying"), columnsOf(textColumn, "plain_error"),
 	)
 	campaignPreviewColumns = slices.Concat(
 		columnsOf(textColumn, "variant", "channel"), columnsOf(intColumn, "recipients", "held_out", "duplicates", "unreachable"),
@@ -109,5 +110,5 @@ func campaignRow(c *catalog.Campaign, s campaign.Status, sch *schema.Schema, mas
 		s.Error = "the reason needs the role personal"
 	}
 	return slices.Concat([]any{c.Name, s.State, int64(c.Version)}, counts,
-		[]any{instantOrNil(s.FirstDue), instantOrNil(s.LastDue), orNil(s.Error), instantOrNil(c.CreatedAt), instantOrNil(c.SentAt)}, definition, []any{orNil(s.HeldBackBy)})
+		[]any{instantOrNil(s.FirstDue), instantOrNil(s.LastDue), orNil(s.Error), instantOrNil(c.CreatedAt), instantOrNil(c.SentAt)}, definition, []any{orNil(s.HeldBackBy), s.IsFailing, plainOrNil(s.Error)})
 }

@@ -56,7 +56,7 @@ func ChannelText(definition *schema.Segment, ch *catalog.Channel, secret func(na
 // TriggersOnChannel returns the sorted names of those among some triggers that name a channel. Campaigns' own are left out.
 func TriggersOnChannel(triggers []*catalog.Trigger, channel string) (names []string) {
 	for _, t := range triggers {
-		if t.Rules().Channel == channel && t.Campaign == nil {
+		if t.Rules().SendsOn(channel) && t.Campaign == nil {
 			names = append(names, t.Name)
 		}
 	}

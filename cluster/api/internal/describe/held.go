@@ -1,9 +1,12 @@
 package describe
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -12,6 +15,8 @@ import (
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // guardColumns are those of SHOW TRIGGERS that guardValues fills.
@@ -43,11 +48,31 @@ func triggerGuards(t *catalog.Trigger) string {
 	return ", " + t.Guards.String()
 }
 
+var heldColumns = []column{
+	{"contact", textColumn}, {"transition", textColumn}, {"state", textColumn}, {"reason", textColumn}, {"until", timeColumn}, {"held_at", timeColumn},
+	{"due", timeColumn}, {"cause", textColumn}, {"key", textColumn}, {"step", intColumn}, {"channel", textColumn},
+}
+
+// heldRow returns the cells of heldColumns.
+func heldRow(t *catalog.Trigger, h *guard.Held) []any {
+	state := "held back"
+	if h.Reason.Waits() {
+		state = "waiting"
+	}
+	return []any{
+		h.Contact, trigger.KindOf(t, h.Entered), state, h.Reason.String(), instantOrNil(h.Until), instantOrNil(h.Since),
+		arrow.Timestamp(h.Due), orNil(h.Cause.String()), hex.EncodeToString(h.Key[:]), int64(h.Step) + 1, orNil(t.DeclaredChannelAt(h.Step)),
+	}
+}
+
 // showHeld runs SHOW HELD: the transitions that a trigger's guards have delayed, or have lately held back for good.
 func (x *Statement) showHeld(ctx context.Context, stmt *ast.ShowHeld) error {
 	sch, err := x.Schema()
 	if err != nil {
 		return err
+	}
+	if stmt.Contact != nil {
+		return x.showHeldOfContact(ctx, stmt, sch)
 	}
 	t, err := x.Trigger(stmt, stmt.Trigger, sch)
 	if err != nil {
@@ -58,20 +83,75 @@ func (x *Statement) showHeld(ctx context.Context, stmt *ast.ShowHeld) error {
 		return err
 	}
 	var rows [][]any
-	for _, h := range list {
-		state := "held back"
-		if h.Reason.Waits() {
-			state = "waiting"
-		}
-		rows = append(rows, []any{
-			h.Contact, trigger.KindOf(t, h.Entered), state, h.Reason.String(), instantOrNil(h.Until), instantOrNil(h.Since),
-			arrow.Timestamp(h.Due), orNil(h.Cause.String()), hex.EncodeToString(h.Key[:]), int64(h.Step) + 1,
-		})
+	for i := range list {
+		rows = append(rows, heldRow(t, &list[i]))
 	}
-	return x.table([]column{
-		{"contact", textColumn}, {"transition", textColumn}, {"state", textColumn}, {"reason", textColumn}, {"until", timeColumn}, {"held_at", timeColumn},
-		{"due", timeColumn}, {"cause", textColumn}, {"key", textColumn}, {"step", intColumn},
-	}, rows...)
+	return x.table(heldColumns, rows...)
+}
+
+// showHeldOfContact lists the same, and what is parked, for one contact and for all triggers and campaigns that the caller may see.
+func (x *Statement) showHeldOfContact(ctx context.Context, stmt *ast.ShowHeld, sch *schema.Schema) error {
+	id, err := write.ContactID(stmt.Contact, x.options(sch))
+	if err != nil {
+		return err
+	}
+	id, err = CurrentContact(ctx, x.Node, sch, id, stmt.Contact.Span())
+	if err != nil {
+		return err
+	}
+	held, err := x.Node.HeldOfContact(ctx, sch, id)
+	if err != nil {
+		return err
+	}
+	names := x.namesOfLedgers(sch)
+	var rows [][]any
+	for _, ledger := range slices.Sorted(maps.Keys(names)) {
+		sender := names[ledger]
+		if len(held[ledger]) == 0 && !sender.mayHaveParked {
+			continue
+		}
+		t, hidden := x.Trigger(stmt, ast.Ident{Name: sender.trigger}, sch)
+		if hidden != nil {
+			continue
+		}
+		owner := []any{cellIf(sender.campaign == "", t.Name), orNil(sender.campaign)}
+		for _, h := range guard.Join([][]guard.Held{held[ledger]}) {
+			rows = append(rows, append(heldRow(t, &h), owner...))
+		}
+		for _, tr := range t.Parked {
+			if tr.Contact == id {
+				rows = append(rows, slices.Concat([]any{
+					id, trigger.KindOf(t, tr.Entered), "parked", nil, nil, nil,
+					arrow.Timestamp(cmp.Or(tr.Due, tr.At)), orNil(tr.Cause.String()), tr.Key, int64(tr.Step) + 1, orNil(t.DeclaredChannelAt(tr.Step)),
+				}, owner))
+			}
+		}
+	}
+	return x.table(slices.Concat(heldColumns, columnsOf(textColumn, "trigger", "campaign")), rows...)
+}
+
+// ledgerName says whose transitions a ledger has.
+type ledgerName struct {
+	trigger, campaign string
+	mayHaveParked     bool
+}
+
+// namesOfLedgers returns those of a base by their ids, including the ledgers that campaigns keep after their end.
+func (x *Statement) namesOfLedgers(sch *schema.Schema) map[uint64]ledgerName {
+	names := map[uint64]ledgerName{}
+	for _, c := range x.Node.Catalog().Campaigns(sch.Base) {
+		for name, id := range c.Ledgers {
+			names[id] = ledgerName{trigger: name, campaign: c.Name}
+		}
+	}
+	for _, t := range x.Node.Catalog().Triggers(sch.Base) {
+		name := ledgerName{trigger: t.Name, mayHaveParked: len(t.Parked) > 0}
+		if t.Campaign != nil {
+			name.campaign = t.Campaign.Name
+		}
+		names[t.ID] = name
+	}
+	return names
 }
 
 func instantOrNil(ms int64) any {

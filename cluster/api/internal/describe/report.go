@@ -54,6 +54,9 @@ func reportColumns(stmt *ast.Report) []column {
 	if report.HasTotal(stmt) {
 		all = append(all, column{"all_revenue_by_currency", textColumn})
 	}
+	if stmt.By == ast.ByVariant {
+		all = append(all, column{"won_on", textColumn})
+	}
 	return all
 }
 
@@ -124,6 +127,13 @@ func reportRow(stmt *ast.Report, r *report.Row) []any {
 	row = append(row, currencyCell(r.Revenue), currencyCell(r.AddedRevenue))
 	if report.HasTotal(stmt) {
 		row = append(row, currencyCell(r.AllRevenue))
+	}
+	if stmt.By == ast.ByVariant {
+		won := make([]string, len(r.WonOn))
+		for i, role := range r.WonOn {
+			won[i] = string(role)
+		}
+		row = append(row, orNil(strings.Join(won, ", ")))
 	}
 	return row
 }

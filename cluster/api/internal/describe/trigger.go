@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake/source"
+	"github.com/musterdb/muster/cluster/internal/plain"
 	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/webhook"
@@ -76,13 +77,21 @@ func (x *Statement) showTriggers(ctx context.Context, sch *schema.Schema) error 
 		rows = append(rows, slices.Concat([]any{
 			t.Name, orNil(t.SegmentName(sch)), h.State, int64(st.Delivered), int64(len(t.Parked)), float64(h.Lag.Milliseconds()) / 1000,
 			orNil(h.Error), errorAt, int64(t.Skipped + guards[t.ID].Erased), triggerSends(t), triggerReceiver(t), triggerOptions(t) + triggerGuards(t.Written()) + triggerSecrets(t.Written()) + triggerSkip(t), t.Position,
-		}, guardValues(guards[t.ID], guardsErr == nil), []any{fired, orNil(t.StepsText()), t.Version()}))
+		}, guardValues(guards[t.ID], guardsErr == nil), []any{fired, orNil(t.StepsText()), t.Version(), plainOrNil(h.Error)}))
 	}
 	return x.table(slices.Concat([]column{
 		{"trigger", textColumn}, {"segment", textColumn}, {"state", textColumn}, {"delivered", intColumn}, {"parked", intColumn}, {"lag_seconds", floatColumn},
 		{"last_error", textColumn}, {"error_at", timeColumn}, {"skipped", intColumn},
 		{"sends", textColumn}, {"receiver", textColumn}, {"options", textColumn}, {"position", textColumn},
-	}, guardColumns, []column{{"fired", intColumn}, {"steps", textColumn}, {"version", textColumn}}), rows...)
+	}, guardColumns, []column{{"fired", intColumn}, {"steps", textColumn}, {"version", textColumn}, {"plain_error", textColumn}}), rows...)
+}
+
+// plainOrNil returns the cell with an error's words for people who write no statements.
+func plainOrNil(message string) any {
+	if message == "" {
+		return nil
+	}
+	return plain.Message(message)
 }
 
 // firedOutsideLedgers counts the transitions of a trigger that guard.Summary.Fired lacks. delivered is the sender's count.
@@ -177,7 +186,10 @@ func (x *Statement) showParked(stmt *ast.ShowParked) error {
 	}
 	var rows [][]any
 	for _, tr := range t.Parked {
-		rows = append(rows, []any{tr.Contact, trigger.KindOf(t, tr.Entered), arrow.Timestamp(tr.At), tr.Error, tr.Key})
+		rows = append(rows, []any{tr.Contact, trigger.KindOf(t, tr.Entered), arrow.Timestamp(tr.At), tr.Error, tr.Key, int64(tr.Step) + 1, orNil(t.DeclaredChannelAt(tr.Step))})
 	}
-	return x.table([]column{{"contact", textColumn}, {"transition", textColumn}, {"at", timeColumn}, {"error", textColumn}, {"key", textColumn}}, rows...)
+	return x.table([]column{
+		{"contact", textColumn}, {"transition", textColumn}, {"at", timeColumn}, {"error", textColumn}, {"key", textColumn},
+		{"step", intColumn}, {"channel", textColumn},
+	}, rows...)
 }

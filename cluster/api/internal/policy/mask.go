@@ -107,7 +107,9 @@ func (m *Mask) CheckTrigger(t *catalog.TriggerDefinition) error {
 	for _, name := range t.Fields {
 		c.note(m.CheckAttribute(name, diag.Span{}))
 	}
-	c.channel(ast.Ident{Name: t.Rules().Channel})
+	for _, name := range append(t.Rules().ChannelsOfSteps(), t.Rules().Channel) {
+		c.channel(ast.Ident{Name: name})
+	}
 	c.selectList(t.Select)
 	for _, condition := range t.StepConditions {
 		c.selectList(condition)

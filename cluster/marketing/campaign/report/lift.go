@@ -52,16 +52,24 @@ func logChoose(n, k float64) float64 {
 	return all - chosen - others
 }
 
+// isClear says whether the difference is unlikely to be chance.
+func (c Comparison) isClear(running bool) bool {
+	if running {
+		return c.P() < significanceRunning
+	}
+	return c.P() < significance
+}
+
 // Verdict says in a word what the comparison shows. running says that the goal is still being counted.
 func (c Comparison) Verdict(running bool) string {
-	switch p := c.P(); {
-	case running && p >= significanceRunning:
+	switch isClear := c.isClear(running); {
+	case running && !isClear:
 		return "too_early"
 	case running && c.Lift() > 0:
 		return "working"
 	case running:
 		return "harming"
-	case p >= significance:
+	case !isClear:
 		return "no_clear_effect"
 	case c.Lift() > 0:
 		return "worked"

@@ -24,7 +24,7 @@ func (r *reporter) channelsOf(m *mailing) []schema.Segment {
 	if m.stored != nil {
 		used = m.stored.Channels
 	} else if t := r.Node.Catalog().Trigger(r.Schema.Base, m.name); t != nil && t.OnDeclaredChannel() {
-		used = []string{t.Rules().Channel}
+		used = t.DeclaredChannels()
 	}
 	return slices.DeleteFunc(slices.Clone(r.Schema.Channels), func(ch schema.Segment) bool { return used != nil && !slices.Contains(used, ch.Name) })
 }

@@ -42,6 +42,8 @@ type Row struct {
 	Verdict      string
 	// AgainstOthers has for a variant of a split the p-value of each reaction against the other variants.
 	AgainstOthers map[schema.Role]float64
+	// WonOn has for a variant of a split the reactions in which it is clearly ahead of each other variant.
+	WonOn []schema.Role
 }
 
 // reporter computes one REPORT.
@@ -194,6 +196,7 @@ func (r *reporter) rowsOf(ctx context.Context, mailings []*mailing) ([]*Row, err
 		// Only variants that were drawn can be compared.
 		if r.stmt.By == ast.ByVariant && m.stored != nil && m.stored.Options["split"] != "" {
 			compareVariants(rows[i])
+			findWinners(rows[i], !m.stored.Ended() || m.stored.Counts.LastDue+r.within > r.Options.Clock)
 		}
 	}
 	return slices.Concat(rows...), nil
@@ -214,6 +217,28 @@ func (r *reporter) rowsBySegments(ctx context.Context, mailings []*mailing, segm
 		}
 	}
 	return all, nil
+}
+
+// findWinners sets Row.WonOn. running says that reactions are still being counted.
+func findWinners(rows []*Row, running bool) {
+	for _, row := range rows {
+		for _, role := range []schema.Role{schema.RoleOpened, schema.RoleClicked, schema.RoleBought} {
+			beaten, rivals := 0, 0
+			for _, other := range rows {
+				c := Comparison{row.Contacts[schema.RoleSent], row.Contacts[role], other.Contacts[schema.RoleSent], other.Contacts[role]}
+				if other == row || !c.Possible() {
+					continue
+				}
+				rivals++
+				if c.isClear(running) && c.Lift() > 0 {
+					beaten++
+				}
+			}
+			if rivals > 0 && beaten == rivals {
+				row.WonOn = append(row.WonOn, role)
+			}
+		}
+	}
 }
 
 func compareVariants(rows []*Row) {

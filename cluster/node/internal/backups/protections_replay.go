@@ -212,11 +212,13 @@ func (pr *protector) keepStops(ctx context.Context, later map[catalog.Subject]ca
 	for _, t := range pr.cat.Triggers(pr.base) {
 		subject := senderOf(pr.cat, t)
 		channel := t.Rules().Channel
+		used := append([]string{channel}, t.Rules().ChannelsOfSteps()...)
+		closed := slices.IndexFunc(used, func(name string) bool { return pr.closed[name] })
 		why := whyStopped(later[subject])
 		if checkedBy := later[subject].CheckedBy; checkedBy != "" && checkedBy != channel {
 			why = "was put on the channel " + phrase.Name(checkedBy) + " after the backup"
-		} else if pr.closed[channel] {
-			why = "is on the channel " + phrase.Name(channel)
+		} else if closed >= 0 {
+			why = "is on the channel " + phrase.Name(used[closed])
 		} else if why == "" && pr.wasRescheduled(later[subject]) {
 			why = "was rescheduled after the backup, and has its old time again"
 		}

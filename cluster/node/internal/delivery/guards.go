@@ -25,6 +25,7 @@ const (
 	guardStepCall    rpc.GroupCall[ledgerRequest, guard.Report]             = "guard-step"
 	guardSummaryCall rpc.GroupCall[schema.BaseID, map[uint64]guard.Summary] = "guard-summary"
 	guardListCall    rpc.GroupCall[ledgerRequest, []guard.Held]             = "guard-list"
+	guardContactCall rpc.GroupCall[ledgerRequest, map[uint64][]guard.Held]  = "guard-contact"
 	guardRetireCall  rpc.GroupCall[ledgerRequest, retired]                  = "guard-retire"
 	guardSweepCall   rpc.GroupCall[schema.BaseID, none]                     = "guard-sweep"
 )
@@ -34,7 +35,7 @@ type ledgerRequest struct {
 	Base    schema.BaseID
 	Trigger uint64 // 0 if the command is about all triggers; an empty ledger then skips it
 	Command []byte // nil for a read
-	Contact string // the source of a merge, for guardRetireCall
+	Contact string // for guardContactCall, and the source of a merge for guardRetireCall
 	// Adds says that even an empty ledger needs the command.
 	Adds bool
 }
@@ -55,6 +56,10 @@ func (d *Manager) serveGuards() {
 	rpc.HandleGroup(d.router, guardListCall, d.host.DataReplica, func(ctx context.Context, g fsm.Replica, q ledgerRequest) ([]guard.Held, error) {
 		l, err := changeLedger(ctx, g, q)
 		return l.List(q.Trigger, d.cfg.Member.Clock()), err
+	})
+	rpc.HandleGroup(d.router, guardContactCall, d.host.DataReplica, func(ctx context.Context, g fsm.Replica, q ledgerRequest) (map[uint64][]guard.Held, error) {
+		l, err := changeLedger(ctx, g, q)
+		return l.OfContact(q.Contact, d.cfg.Member.Clock()), err
 	})
 	rpc.HandleGroup(d.router, guardRetireCall, d.host.DataReplica, d.retireHere)
 	rpc.HandleGroup(d.router, guardPreviewCall, d.host.DataReplica, d.previewHere)
@@ -160,6 +165,15 @@ func (d *Manager) HeldTransitions(ctx context.Context, sch *schema.Schema, t *ca
 		return nil, rpc.ReadRefusal(err)
 	}
 	return guard.Join(lists), nil
+}
+
+// HeldOfContact returns what guard.Ledger.OfContact does.
+func (d *Manager) HeldOfContact(ctx context.Context, sch *schema.Schema, contact string) (map[uint64][]guard.Held, error) {
+	found, err := guardContactCall.Call(ctx, d.router, rpc.GroupOfContact([]byte(contact), sch), ledgerRequest{Base: sch.Base, Contact: contact})
+	if err != nil {
+		return nil, rpc.ReadRefusal(err)
+	}
+	return found, nil
 }
 
 // CarryMails gives the target of a merge the mails of the source, so that once, every and cap count those of both, and the events

@@ -23,13 +23,13 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Recipients checks some transitions against the trigger's channel, its hold-out and the conditions of their steps. The first of these
+// Recipients checks some transitions against the channels of their steps, the hold-out and the steps' conditions. The first of these
 // that bars one is its reason, so only those are held out who could have got the mail.
 func (h senderHost) Recipients(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]trigger.Recipient, error) {
 	recipients := make([]trigger.Recipient, len(part))
 	// Each check overrules those before it. That of the channel comes last, and so is the freshest.
 	type check func(context.Context, *catalog.Trigger, []catalog.Transition, []trigger.Recipient) error
-	for _, check := range []check{h.checkUndoneMerges, h.checkSteps, h.checkHoldout, h.checkChannel} {
+	for _, check := range []check{h.checkUndoneMerges, h.checkSteps, h.checkHoldout, h.checkChannels} {
 		if err := check(ctx, t, part, recipients); err != nil {
 			return nil, err
 		}
@@ -40,7 +40,7 @@ func (h senderHost) Recipients(ctx context.Context, t *catalog.Trigger, part []c
 // Reachable implements trigger.Host.
 func (h senderHost) Reachable(ctx context.Context, t *catalog.Trigger, part []catalog.Transition) ([]trigger.Recipient, error) {
 	recipients := make([]trigger.Recipient, len(part))
-	return recipients, h.checkChannel(ctx, t, part, recipients)
+	return recipients, h.checkChannels(ctx, t, part, recipients)
 }
 
 // barUnless bars a recipient unless the last of some values is true.
@@ -53,13 +53,43 @@ func barUnless(r *trigger.Recipient, v fields.Values, why guard.Reason) {
 	}
 }
 
-// checkChannel evaluates the address and the consent of the channel as it is declared now.
-func (h senderHost) checkChannel(ctx context.Context, t *catalog.Trigger, part []catalog.Transition, recipients []trigger.Recipient) error {
-	if !t.OnDeclaredChannel() {
-		return nil
+// checkChannels checks each transition against the channel of its step, if that is declared.
+func (h senderHost) checkChannels(ctx context.Context, t *catalog.Trigger, part []catalog.Transition, recipients []trigger.Recipient) error {
+	for channel, indexes := range placesBy(part, t.DeclaredChannelAt) {
+		onChannel := pick(recipients, indexes)
+		if err := h.checkChannel(ctx, t, channel, pick(part, indexes), onChannel); err != nil {
+			return err
+		}
+		for k, i := range indexes {
+			recipients[i] = onChannel[k]
+		}
 	}
+	return nil
+}
+
+// placesBy groups the indexes of some transitions by a text that their steps have. It leaves out those for which that is empty.
+func placesBy(part []catalog.Transition, ofStep func(step uint8) string) map[string][]int {
+	places := map[string][]int{}
+	for i := range part {
+		if text := ofStep(part[i].Step); text != "" {
+			places[text] = append(places[text], i)
+		}
+	}
+	return places
+}
+
+func pick[T any](all []T, indexes []int) []T {
+	picked := make([]T, len(indexes))
+	for k, i := range indexes {
+		picked[k] = all[i]
+	}
+	return picked
+}
+
+// checkChannel evaluates the address and the consent of a channel as it is declared now.
+func (h senderHost) checkChannel(ctx context.Context, t *catalog.Trigger, channel string, part []catalog.Transition, recipients []trigger.Recipient) error {
 	all, err := h.computeItems(ctx, t, part, func(sch *schema.Schema) ([]ast.Item, error) {
-		ch, declared := sch.Channel(t.Guards.Channel)
+		ch, declared := sch.Channel(channel)
 		if !declared {
 			return nil, catalog.ErrRevised
 		}
@@ -68,6 +98,7 @@ func (h senderHost) checkChannel(ctx context.Context, t *catalog.Trigger, part [
 	for i, v := range all {
 		r := &recipients[i]
 		r.Contact = part[i].Contact
+		r.Channel = channel
 		r.Address = strings.TrimSpace(v.Values[0].S)
 		barUnless(r, v, guard.NoConsent)
 		if r.Address == "" && v.Errors == nil {
@@ -77,11 +108,11 @@ func (h senderHost) checkChannel(ctx context.Context, t *catalog.Trigger, part [
 	if err != nil {
 		return err
 	}
-	return h.checkRefusals(ctx, t, recipients)
+	return h.checkRefusals(ctx, t, channel, recipients)
 }
 
 // checkRefusals goes by the facts and the present contacts, since the channel's cache may lag behind a write that was cut off.
-func (h senderHost) checkRefusals(ctx context.Context, t *catalog.Trigger, recipients []trigger.Recipient) error {
+func (h senderHost) checkRefusals(ctx context.Context, t *catalog.Trigger, channel string, recipients []trigger.Recipient) error {
 	sch := h.d.cat.BaseByID(t.Base)
 	if sch == nil {
 		return catalog.ErrRevised
@@ -90,7 +121,7 @@ func (h senderHost) checkRefusals(ctx context.Context, t *catalog.Trigger, recip
 	for i, r := range recipients {
 		addressed[i] = scalar.RecipientOf(r.Contact, r.Address)
 	}
-	refusals, err := h.d.host.Refusals(ctx, sch, t.Guards.Channel, addressed)
+	refusals, err := h.d.host.Refusals(ctx, sch, channel, addressed)
 	for i, some := range refusals {
 		// A contact without consent is barred for that, and its withdrawal would only say so again.
 		isTelling := func(f tables.Fact) bool {
@@ -119,22 +150,12 @@ func (h senderHost) checkHoldout(ctx context.Context, t *catalog.Trigger, part [
 
 // checkSteps evaluates the condition of each step for the transitions that are at it.
 func (h senderHost) checkSteps(ctx context.Context, t *catalog.Trigger, part []catalog.Transition, recipients []trigger.Recipient) error {
-	places := map[string][]int{} // indexes into part, by condition
-	for i := range part {
-		if condition := t.StepCondition(int(part[i].Step)); condition != "" {
-			places[condition] = append(places[condition], i)
-		}
-	}
 	compute := h.computeCondition
 	if t.OnEvent != nil {
 		compute = h.computeEventCondition
 	}
-	for condition, indexes := range places {
-		atStep := make([]catalog.Transition, len(indexes))
-		for k, i := range indexes {
-			atStep[k] = part[i]
-		}
-		all, err := compute(ctx, t, atStep, condition)
+	for condition, indexes := range placesBy(part, t.StepCondition) {
+		all, err := compute(ctx, t, pick(part, indexes), condition)
 		if err != nil {
 			return err
 		}

@@ -18,15 +18,15 @@ type TestResult struct {
 }
 
 // TestMessage builds the request of TEST TRIGGER; see trigger.Dispatcher.TestMessage.
-func (d *Manager) TestMessage(ctx context.Context, sch *schema.Schema, t *catalog.Trigger, contact string, entered bool) (*trigger.TestMessage, error) {
-	return d.senders.TestMessage(ctx, t, contact, entered, d.host.Clock(sch))
+func (d *Manager) TestMessage(ctx context.Context, sch *schema.Schema, t *catalog.Trigger, test trigger.Test) (*trigger.TestMessage, error) {
+	return d.senders.TestMessage(ctx, t, test, d.host.Clock(sch))
 }
 
 // SendTest makes one attempt from this node, whether it leads or not. It connects as the senders do, and so only to allowed hosts.
-func (d *Manager) SendTest(ctx context.Context, t *catalog.Trigger, m *trigger.TestMessage) (r TestResult) {
+func (d *Manager) SendTest(ctx context.Context, m *trigger.TestMessage) (r TestResult) {
 	begin := time.Now()
-	if t.Produces() {
-		r.Failure = d.produceTest(ctx, t, m)
+	if m.To.Produces() {
+		r.Failure = d.produceTest(ctx, m)
 	} else {
 		answer, err := d.client.Exchange(ctx, m.Post)
 		r.Answer = answer
@@ -36,8 +36,8 @@ func (d *Manager) SendTest(ctx context.Context, t *catalog.Trigger, m *trigger.T
 	return r
 }
 
-func (d *Manager) produceTest(ctx context.Context, t *catalog.Trigger, m *trigger.TestMessage) error {
-	producer, err := senderHost{d}.Producer(t)
+func (d *Manager) produceTest(ctx context.Context, m *trigger.TestMessage) error {
+	producer, err := senderHost{d}.Producer(m.To)
 	if err != nil {
 		return err
 	}
