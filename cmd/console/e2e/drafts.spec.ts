@@ -68,6 +68,7 @@ test('an A/B test and its winner mail everybody once, whoever else tries its nam
   await field(page, 'Name').fill("Ann's sale");
   await choose(page, 'Variants', 'An A/B test');
   await field(page, 'A in percent').fill('30');
+  await field(page, 'B in percent').fill('10');
   await guard(page, 'Hold some').uncheck();
   const tested = await saveAndSend(page);
   await expectSoon(() => receiver.contacts().length, tested);

@@ -32,6 +32,7 @@ function Assign({ roles, first = '', onClose }: { roles: EventRole[]; first?: st
   const [names, schema] = [useNames(), useSchema().data];
   const [event, setEvent] = useState(first);
   const [changes, setChanges] = useState<Options>({});
+  const [hasNoAmount, setNoAmount] = useState(false);
   const [stored, second] = roles.filter((one) => one.event === event);
   const role = changes.role ?? (stored?.role || 'none');
   const events = (schema?.event_types ?? []).map(({ name }) => ({
@@ -42,6 +43,7 @@ function Assign({ roles, first = '', onClose }: { roles: EventRole[]; first?: st
   const choose = (name: string) => {
     setEvent(name);
     setChanges({});
+    setNoAmount(false);
   };
   const property = (label: string, option: string, present: string, fits: (type: string) => boolean) => (
     <Select
@@ -53,23 +55,33 @@ function Assign({ roles, first = '', onClose }: { roles: EventRole[]; first?: st
       onChange={(id) => setChanges({ ...changes, [option]: id })}
     />
   );
+  const numbers = propertiesOf(schema, event).filter(({ type }) => isNumeric(type));
+  const lacksRevenue = role === 'bought' && !changes.amount_by && !numbers.some(({ name }) => name === (stored?.amountBy || 'amount'));
   const isAlwaysPassive = role === 'sent' || role === 'held_out';
   const isPassive = changes.passive ? changes.passive === 'TRUE' : stored?.isPassive;
   return (
     <Confirm
       title="Assign events"
       submitLabel="Save"
-      isDisabled={Object.keys(changes).length === 0}
+      isDisabled={Object.keys(changes).length === 0 || (lacksRevenue && numbers.length > 0 && !hasNoAmount)}
       statement={`ALTER EVENT ${quoteName(event)} WITH (${assignments(changes).join(', ')})`}
       onClose={onClose}
     >
       <p className="muted">Reports and Home go by what you say here. Stored events stay as they are.</p>
       <Select label="Event" options={events} value={event || null} onChange={choose} />
-      {second && <Notice>A property gives this event several meanings. The statement ALTER EVENT changes them.</Notice>}
+      {second && <Notice>A property gives this event several meanings. They can only be changed with code.</Notice>}
       {stored && !second && (
         <>
           <Select label="It means" options={meanings} value={role} onChange={(id) => setChanges({ role: id })} />
-          {role === 'bought' && property('Revenue is in', 'amount_by', stored.amountBy || 'amount', isNumeric)}
+          {role === 'bought' && numbers.length > 0 && property('Revenue is in', 'amount_by', stored.amountBy || 'amount', isNumeric)}
+          {lacksRevenue && numbers.length > 0 && (
+            <Checkbox isSelected={hasNoAmount} onChange={setNoAmount}>
+              None of them is the revenue
+            </Checkbox>
+          )}
+          {lacksRevenue && numbers.length === 0 && (
+            <Notice>It has no column with numbers, so reports count its buyers, but no revenue.</Notice>
+          )}
           {role !== 'bought' &&
             role !== 'none' &&
             property('Campaign is in', 'campaign_by', stored.campaignBy || 'campaign', (type) => type === 'TEXT' || type === 'INT')}

@@ -1,7 +1,7 @@
 // The REPORT of one campaign or flow.
 import { useState, type ReactNode } from 'react';
 import { quoteName, quoteText, records, textOf, useQuery, useSchema, type Row } from '../api';
-import { Card, ContactsLink, Loaded, Notice, Plain, Select, Table, formatCount, type Option } from '../ui';
+import { Card, ContactsLink, Loaded, Notice, Plain, Select, Table, formatCount, useNames, type Option } from '../ui';
 import { AssignEvents } from './AssignEvents';
 import { DaysField, useDays } from './days';
 import { Several } from './inputs';
@@ -9,6 +9,7 @@ import { Lift, verdictOf } from './Lift';
 import './mail.css';
 import { ResultFigures, byLastMail, useResultColumns } from './numbers';
 import { typeOf, useRoles, withRole } from './roles';
+import { Winner } from './Winner';
 
 /** Results take more to count than a state, so they are renewed less often. */
 export const resultsEveryMs = 30_000;
@@ -19,13 +20,15 @@ interface Props {
   subject: string;
   /** Its own ways to be split, as they stand behind BY. The first is shown at once. */
   splits: Option[];
+  /** Names a group of a split, if its value does not say enough. */
+  partName?: (split: string, part: string) => string;
   /** It has handed mails over in the last moments, and they are recorded a little later. */
   isSending: boolean;
   /** Further cards about its row. */
   children?: (row: Row) => ReactNode;
 }
 
-export function Report({ subject, splits, isSending, children }: Props) {
+export function Report({ subject, splits, partName = (_, part) => part, isSending, children }: Props) {
   const days = useDays();
   const everyMs = isSending ? whileBehindMs : resultsEveryMs;
   const statementBy = (split: string) => `REPORT ${subject}${split && ` BY ${split}`} WITH (within = ${days}d, ${byLastMail}, conditions)`;
@@ -40,7 +43,7 @@ export function Report({ subject, splits, isSending, children }: Props) {
       </Card>
       {row && (
         <>
-          <Parts {...{ splits, statementBy, everyMs }} />
+          <Parts {...{ splits, partName, statementBy, everyMs }} />
           <Lift row={row} />
           {children?.(row)}
         </>
@@ -50,6 +53,8 @@ export function Report({ subject, splits, isSending, children }: Props) {
 }
 
 function Results({ row, days }: { row: Row; days: number }) {
+  const names = useNames();
+  const withoutRevenue = withRole(useRoles().data, 'bought').find(({ amountBy }) => !amountBy);
   return (
     <>
       <ResultFigures row={row} />
@@ -58,6 +63,14 @@ function Results({ row, days }: { row: Row; days: number }) {
         <Notice>
           <div>To see revenue, say which event is a purchase.</div>
           <AssignEvents />
+        </Notice>
+      )}
+      {row.bought !== null && withoutRevenue && (
+        <Notice>
+          <div>
+            <Plain>{`To see the revenue of “${names.event(withoutRevenue.event)}”, say which of its columns has the amount.`}</Plain>
+          </div>
+          <AssignEvents event={withoutRevenue.event} />
         </Notice>
       )}
       <p className="muted small">
@@ -113,7 +126,12 @@ function FollowUp({ row }: { row: Row }) {
   );
 }
 
-function Parts({ splits, statementBy, everyMs }: { splits: Option[]; statementBy: (split: string) => string; everyMs: number }) {
+interface PartsProps extends Required<Pick<Props, 'splits' | 'partName'>> {
+  statementBy: (split: string) => string;
+  everyMs: number;
+}
+
+function Parts({ splits, partName, statementBy, everyMs }: PartsProps) {
   const resultColumns = useResultColumns();
   const [schema, listed] = [useSchema().data, useQuery('SHOW WATERFALLS').data];
   const [split, setSplit] = useState(splits[0]?.id ?? 'SEGMENT');
@@ -131,6 +149,9 @@ function Parts({ splits, statementBy, everyMs }: { splits: Option[]; statementBy
   const report = useQuery(by ? statementBy(by) : null, { everyMs });
   const table = (rows: Row[]) => (
     <>
+      {rows.some((row) => row.p_opened || row.p_clicked || row.p_bought) && (
+        <Winner rows={rows} nameOf={(row) => `Variant ${textOf(row.part)}`} />
+      )}
       <Table
         label="Results by group"
         rows={rows}
@@ -140,18 +161,15 @@ function Parts({ splits, statementBy, everyMs }: { splits: Option[]; statementBy
             cell: (row) => (
               <>
                 <strong>
-                  <Plain>{textOf(row.part) || '(none)'}</Plain>
+                  <Plain>{partName(split, textOf(row.part)) || '(none)'}</Plain>
                 </strong>
-                <p className="muted small">{verdictOf(row)?.title}</p>
+                {row.verdict && <p className="muted small">Against the hold-out: {verdictOf(row)?.title.toLowerCase()}</p>}
               </>
             ),
           },
           ...resultColumns(rows),
         ]}
       />
-      {rows.some((row) => row.p_opened || row.p_clicked || row.p_bought) && (
-        <p className="muted small">A variant differs clearly from the others where p is below 0.01.</p>
-      )}
     </>
   );
   return (

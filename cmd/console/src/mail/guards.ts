@@ -160,7 +160,8 @@ const reasons: Record<string, string> = {
   step: 'The condition of this step did not hold',
   address: 'The contact has no address',
   consent: 'The contact has not agreed',
-  refusal: 'The address has unsubscribed or bounced',
+  refusal: 'Has unsubscribed, or the address has bounced',
+  cancelled: 'The campaign was cancelled',
 };
 
 export const reasonWords = (reason: string): string => reasons[reason] ?? reason;

@@ -2,6 +2,7 @@
 import { X } from 'lucide-react';
 import type { ReactNode } from 'react';
 import { Button, Plain, Select, TextField, type Option } from '../ui';
+import { Code } from './Code';
 import { quotaText, readDuration, readQuota, units, type Duration } from './guards';
 
 export interface Editing<T> {
@@ -53,7 +54,7 @@ export function QuotaInput({ label, value, onChange }: Editing<string> & { label
           onChange={(typed) => /^[\d,]*$/.test(typed) && onChange(quotaText({ ...quota, count: typed.replaceAll(',', '') }))}
         />
       ) : (
-        <code>{quota.count}</code>
+        <Code text={quota.count} instead="each contact’s own number of" />
       )}
       messages in
       <DurationInput label={`${label}: period`} value={quota.per} onChange={(per) => onChange(quotaText({ ...quota, per }))} />

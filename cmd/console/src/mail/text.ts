@@ -1,4 +1,5 @@
 // Takes apart what SHOW TRIGGERS and SHOW CAMPAIGNS write. The server's texts are canonical, so blanks and capitals are as the patterns expect.
+import { quoteName } from '../api/quote';
 
 /** The source of a pattern for one name. */
 export const namePattern = String.raw`(?:"[^"]*")+|[\p{L}\p{N}_]+`;
@@ -6,6 +7,13 @@ export const namePattern = String.raw`(?:"[^"]*")+|[\p{L}\p{N}_]+`;
 export function unquote(text: string): string {
   const mark = text[0];
   return mark === '"' || mark === "'" ? text.slice(1, -1).replaceAll(mark + mark, mark) : text;
+}
+
+const dottedName = new RegExp(`^(?:${namePattern})(?:\\.(?:${namePattern}))*$`, 'u');
+
+/** Writes a name as the console does, which quotes more names than the server: Pro becomes "Pro". Any other text stays. */
+export function requoted(text: string): string {
+  return dottedName.test(text) ? text.replace(new RegExp(namePattern, 'gu'), (name) => quoteName(unquote(name))) : text;
 }
 
 /** Returns the text with each character inside quotes, brackets and CASE blanked out, so that a search finds only what stands outside. */

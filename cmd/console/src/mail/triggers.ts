@@ -1,7 +1,9 @@
 import { numberOf, records, textOf, useRemote, type Answer, type Client, type Remote } from '../api';
 import { href } from '../ui/route';
+import type { Said } from '../ui/states';
+import { lastErrorOf } from './lastError';
 import type { Options } from './options';
-import { listItems, namePattern, outline, splitBy, unquote } from './text';
+import { listItems, namePattern, outline, requoted, splitBy, unquote } from './text';
 
 export type Direction = 'entered' | 'left' | 'both';
 
@@ -36,6 +38,8 @@ export interface OnEvent {
 export interface Step {
   after: string;
   where: string;
+  /** Its own channel as a statement has it. Undefined for that of the trigger. */
+  channel?: string;
 }
 
 /** All that the server tells of a definition. It keeps the path of the URL and the values of headers to itself. */
@@ -67,7 +71,7 @@ export interface Stored {
   heldBack: number | null;
   heldBackBy: Tally;
   lagSeconds: number | null;
-  error: string;
+  error: Said | undefined;
   errorAt: string;
 }
 
@@ -78,8 +82,10 @@ export function readSteps(text: string): Step[] {
   return splitBy(text, outline(text), 'THEN AFTER ')
     .slice(1)
     .map((step) => {
-      const [, after = '', where = ''] = /^(\S+)(?: WHERE \((.*)\))? ?$/s.exec(step) ?? [];
-      return { after, where };
+      const [head = '', options] = splitBy(step.trim(), outline(step.trim()), ' WITH ');
+      const [, after = '', where = ''] = /^(\S+)(?: WHERE \((.*)\))?$/s.exec(head) ?? [];
+      const channel = options && readOptions(options.slice(1, -1)).options.channel;
+      return { after, where, ...(channel && { channel: requoted(channel) }) };
     });
 }
 
@@ -104,7 +110,7 @@ export function readOptions(text: string): Pick<Definition, 'fields' | 'headers'
   };
 }
 
-function tally(text: string): Tally {
+export function tally(text: string): Tally {
   return listItems(text).map((item) => [item.replace(/ \d+$/, ''), Number(/\d+$/.exec(item)?.[0])]);
 }
 
@@ -130,7 +136,7 @@ function storedTriggers(answer: Answer): Stored[] {
     heldBack: numberOf(row.held_back),
     heldBackBy: tally(textOf(row.held_back_by)),
     lagSeconds: numberOf(row.lag_seconds),
-    error: textOf(row.last_error),
+    error: lastErrorOf(row),
     errorAt: textOf(row.error_at),
   }));
 }

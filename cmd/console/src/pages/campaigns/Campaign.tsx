@@ -5,19 +5,21 @@ import { ConsentQuestion } from '../../mail/Channels';
 import { channelNamed, useChannels } from '../../mail/channels';
 import { Condition } from '../../mail/Condition';
 import { durationWords } from '../../mail/guards';
+import { lastErrorOf } from '../../mail/lastError';
 import { Report } from '../../mail/Report';
 import { propertiesOf } from '../../mail/roles';
-import { StateBadge } from '../../mail/StateBadge';
+import { CampaignState } from '../../mail/StateBadge';
 import { unquote } from '../../mail/text';
 import { useRising } from '../../mail/useRising';
 import { Button, Card, ContactsLink, ErrorNote, Figures, LinkButton, Loaded, Notice, Page, Plain } from '../../ui';
-import { formatNumber, formatTime, href, sentence } from '../../ui';
+import { formatNumber, formatTime, href, useWording } from '../../ui';
 import { dialogs } from './dialogs';
 import { Links } from './Links';
 import { Outlook, useOutlook } from './Outlook';
 import { DownloadRecipients } from './Recipients';
 import { timingWords } from './timing';
-import { sharesOf, variantWords } from './variants';
+import { Failed, HeldBack } from './Undelivered';
+import { restOf, sharesOf, variantWords } from './variants';
 
 const everyMs = 2000;
 /** The results of a campaign that is younger may still lack its last mails. */
@@ -36,6 +38,8 @@ export function CampaignPage({ name }: { name: string }) {
           <Definition campaign={campaign} />
         </div>
       )}
+      {campaign && <Failed campaign={campaign} />}
+      {campaign && <HeldBack campaign={campaign} />}
       {campaigns.data && (!campaign || campaign.row.sent_at) && <Results name={name} campaign={campaign} />}
     </Page>
   );
@@ -50,10 +54,10 @@ function Actions({ campaign }: { campaign: Campaign }) {
   const mayTest = maySend && hasReceiver && (state === 'draft' || isUnderWay(campaign));
   const offer = (dialog: keyof typeof dialogs, label: string) => <Button onPress={() => setOpen(dialog)}>{label}</Button>;
   const Opened = open && dialogs[open];
-  if (!access.can('define')) return <StateBadge state={state} />;
+  if (!access.can('define')) return <CampaignState row={row} />;
   return (
     <>
-      <StateBadge state={state} />
+      <CampaignState row={row} />
       <LinkButton href={href(['campaigns', 'new'], { copy: name })}>Duplicate</LinkButton>
       {mayTest && offer('Test', 'Send a test…')}
       {state === 'draft' && (
@@ -85,7 +89,7 @@ function Draft({ campaign: { name, version, options } }: { campaign: Campaign })
     <Card title="If it were sent now">
       <ConsentQuestion />
       {options.channel ? (
-        <DraftOutlook key={version} name={name} />
+        <DraftOutlook key={version} name={name} options={options} />
       ) : (
         <p>This draft cannot be sent yet. Edit it, and choose its channel.</p>
       )}
@@ -93,8 +97,8 @@ function Draft({ campaign: { name, version, options } }: { campaign: Campaign })
   );
 }
 
-function DraftOutlook({ name }: { name: string }) {
-  return <Loaded remote={useOutlook(name)}>{(answer) => <Outlook answer={answer} />}</Loaded>;
+function DraftOutlook({ name, options }: Pick<Campaign, 'name' | 'options'>) {
+  return <Loaded remote={useOutlook(name)}>{(answer) => <Outlook answer={answer} options={options} />}</Loaded>;
 }
 
 const counters = {
@@ -115,7 +119,7 @@ function Progress({ campaign: { name, state, options, row } }: { campaign: Campa
   const planned = (test: string) =>
     `DID campaign_plan[campaign = ${quoteText(name)} AND ${test}${hasDuplicates ? ' AND duplicate IS NULL' : ''}]`;
   const shares = sharesOf(options);
-  const hasRest = shares.length > 0 && shares.reduce((sum, { percent }) => sum + Number(percent), 0) < 100;
+  const [error, word] = [lastErrorOf(row), useWording()];
   return (
     <Card title="Delivery" statement={`SHOW CAMPAIGN ${quoteName(name)}`}>
       <Figures figures={Object.entries(shown).map(([column, label]) => ({ label, value: formatNumber(textOf(row[column])) || '–' }))} />
@@ -125,7 +129,7 @@ function Progress({ campaign: { name, state, options, row } }: { campaign: Campa
           {state === 'done' ? 'It was due' : 'Due'} {[...dues].join(' to ')} ({zone}).
         </p>
       )}
-      {row.last_error && <Notice tone="warning">Last problem: {sentence(textOf(row.last_error))}</Notice>}
+      {error && <Notice tone="warning">Last problem: {word(error).message}</Notice>}
       {row.sent_at && (
         <div className="row campaign-follow-up">
           <span className="label">See or export</span>
@@ -141,6 +145,14 @@ function Progress({ campaign: { name, state, options, row } }: { campaign: Campa
                 </ContactsLink>
               ),
           )}
+          {Number(row.held_back) + Number(row.failed) > 0 && !isUnderWay({ state }) && (
+            <ContactsLink
+              title={`Got nothing: ${name}`}
+              condition={`${planned('NOT held')} AND DID NOT ${options.record ?? 'sent'}[campaign = ${quoteText(name)}]`}
+            >
+              Recipients who got nothing
+            </ContactsLink>
+          )}
           {options.holdout && (
             <ContactsLink title={`Held out: ${name}`} condition={planned('held')}>
               The hold-out
@@ -148,7 +160,7 @@ function Progress({ campaign: { name, state, options, row } }: { campaign: Campa
           )}
         </div>
       )}
-      {hasRest && mayDefine && (
+      {restOf(options) > 0 && mayDefine && (
         <div className="row">
           {shares
             .map((share) => unquote(share.name))

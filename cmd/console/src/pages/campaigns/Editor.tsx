@@ -10,7 +10,7 @@ import { DurationInput, Several, type Editing } from '../../mail/inputs';
 import { withOptions, type Options } from '../../mail/options';
 import { Problems } from '../../mail/Problems';
 import { areFinished } from '../../mail/rows';
-import { listItems, unquote } from '../../mail/text';
+import { listItems, requoted, unquote } from '../../mail/text';
 import { useUnsaved } from '../../mail/unsaved';
 import { Button, Card, Checkbox, ContactsLink, ErrorNote, Loaded, Page, Plain, Select, TextField } from '../../ui';
 import { formatNumber, href, navigate, useNames, useRoute, type Option } from '../../ui';
@@ -122,9 +122,9 @@ function Audience({ isNew, campaigns, value: draft, onChange }: Editing<Draft> &
       {campaigns.some((one) => draft.without.includes(one.name) && isUnderWay(one)) && (
         <p className="muted small">A campaign that has not ended counts with all its recipients, even those whose mail still waits.</p>
       )}
-      {draft.restOf && (
+      {draft.test && (
         <p className="muted small">
-          <Plain>{`It goes to those who were not in the test “${draft.restOf}”.`}</Plain>
+          <Plain>{`It goes to those who were not in the test “${draft.test}”.`}</Plain>
         </p>
       )}
       <ConditionRows label="Only contacts who match" value={draft.onlyIf} onChange={(onlyIf) => set({ onlyIf })} />
@@ -183,7 +183,7 @@ function Delivery({ channels, value: options, onChange }: Editing<Options> & { c
         <Several
           label="Add data"
           options={data}
-          value={listItems(options.fields?.slice(1, -1) ?? '')}
+          value={listItems(options.fields?.slice(1, -1) ?? '').map(requoted)}
           onChange={(fields) => set({ fields: fields.length > 0 ? `(${fields.join(', ')})` : undefined })}
         />
       </div>

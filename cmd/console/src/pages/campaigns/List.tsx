@@ -6,11 +6,13 @@ import { useCampaigns } from '../../mail/campaigns';
 import { Channels } from '../../mail/Channels';
 import { DaysField, campaignLink, useDays } from '../../mail/days';
 import { byLastMail, useResultColumns } from '../../mail/numbers';
-import { StateBadge } from '../../mail/StateBadge';
+import { CampaignState } from '../../mail/StateBadge';
 import { Button, Card, Empty, ErrorNote, LinkButton, Loaded, Page, Plain, Select, Table, TextField } from '../../ui';
-import { download, formatCount, formatTime, href } from '../../ui';
+import { download, formatCount, formatNumber, formatTime, href } from '../../ui';
 import { ConsentApart } from '../data/sources/joining';
 import { PeriodField, usePeriod } from './period';
+
+const everyMs = 3000;
 
 const rateOf = (column: string) => (row: Row) => Number(row[column]) / Number(row.sent);
 
@@ -32,7 +34,7 @@ function joinedByName(rows: Row[]): Row[] {
 }
 
 export function List() {
-  const stored = useCampaigns();
+  const stored = useCampaigns(everyMs);
   const period = usePeriod();
   const statement = `REPORT CAMPAIGNS WITH (since = ${period.since}, within = ${useDays()}d, ${byLastMail})`;
   const report = useQuery(statement);
@@ -41,6 +43,9 @@ export function List() {
     ...(stored.data ?? []).map(({ name, state, row }) => ({
       name,
       state,
+      retrying: row.retrying,
+      failed: row.failed,
+      held_back: row.held_back,
       recipients: row.recipients,
       due: row.first_due ?? row.created_at,
     })),
@@ -91,7 +96,7 @@ function Campaigns({ all, statement }: { all: Row[]; statement: string }) {
   const rank = (row: Row) => order.value(row) || 0;
   const rows = all.filter(({ name }) => textOf(name).toLowerCase().includes(search.trim().toLowerCase())).sort((a, b) => rank(b) - rank(a));
   const save = useAction(async () => download(await client.export(statement, 'csv', { excel: true }), 'campaigns.csv'));
-  const title = ({ name, state, began, due, recipients }: Row) => (
+  const title = ({ name, state, retrying, failed, held_back, began, due, recipients }: Row) => (
     <>
       <a href={campaignLink(textOf(name), days)}>
         <strong>
@@ -99,8 +104,9 @@ function Campaigns({ all, statement }: { all: Row[]; statement: string }) {
         </strong>
       </a>
       <p className="muted small">
-        {state && <StateBadge state={textOf(state)} />} {formatTime(textOf(began ?? due), zone).slice(0, 16)}
+        {state && <CampaignState row={{ state, retrying, failed }} />} {formatTime(textOf(began ?? due), zone).slice(0, 16)}
         {recipients && state !== 'done' && `, for ${formatCount(textOf(recipients), 'contact')}`}
+        {Number(held_back) > 0 && `, ${formatNumber(textOf(held_back))} held back`}
       </p>
     </>
   );

@@ -1,6 +1,8 @@
 // Whom a draft would reach, by the server's dry run.
 import { quoteName, records, textOf, useQuery, useZone, type Answer, type Remote, type Row } from '../../api';
-import { Figures, Plain, Table, Value, formatNumber, type TableColumn } from '../../ui';
+import type { Options } from '../../mail/options';
+import { Figures, Notice, Plain, Table, Value, formatNumber, type TableColumn } from '../../ui';
+import { restOf } from './variants';
 
 export const useOutlook = (name: string): Remote<Answer> => useQuery(`SEND CAMPAIGN ${quoteName(name)} WITH (dry_run)`);
 
@@ -13,7 +15,7 @@ const figures = [
   { column: 'duplicates', label: 'Duplicates', remark: 'an address gets it once' },
 ];
 
-export function Outlook({ answer }: { answer: Answer }) {
+export function Outlook({ answer, options }: { answer: Answer; options: Options }) {
   const zone = useZone();
   const rows = records(answer).filter(({ recipients }) => recipients !== '0');
   const text = (title: string, column: string) => ({ title, cell: (row: Row) => <Plain>{textOf(row[column])}</Plain> });
@@ -28,6 +30,12 @@ export function Outlook({ answer }: { answer: Answer }) {
     <>
       <Figures figures={figures.map(({ column, ...words }) => ({ ...words, value: formatNumber(totalOf(answer, column)) }))} />
       {rows.length > 0 && <Table label="Recipients" columns={columns} rows={rows} />}
+      {restOf(options) > 0 && (
+        <Notice>
+          The test leaves out the other {restOf(options)} % of the audience. They get nothing, until you send them the better variant from
+          this campaign’s page.
+        </Notice>
+      )}
     </>
   );
 }

@@ -1,9 +1,9 @@
-import { quoteName, quoteText, useSchema, useZone } from '../../api';
+import { quoteName, quoteText, textOf, useQuery, useSchema, useZone } from '../../api';
 import { isZone } from '../../mail/hours';
 import { DurationInput, NumberInput, including, type Editing } from '../../mail/inputs';
 import { withOptions, type Options } from '../../mail/options';
-import { unquote } from '../../mail/text';
-import { Checkbox, Notice, Select, TextField, formatTime, useNames } from '../../ui';
+import { requoted, unquote } from '../../mail/text';
+import { Checkbox, ContactsLink, Notice, Select, TextField, formatCount, formatTime, useNames } from '../../ui';
 import { isCountry, zoneOfCountry } from './countries';
 import { kindOf, noTime, withoutTiming } from './timing';
 
@@ -49,8 +49,8 @@ export function TimingFields({ value: options, onChange }: Editing<Options>) {
         {kind === 'local' && (
           <Select
             label="Take their time zone from"
-            options={including(clocks, options.zone ?? '', 'as it is stored')}
-            value={options.zone || null}
+            options={including(clocks, requoted(options.zone ?? ''), 'as it is stored')}
+            value={requoted(options.zone ?? '') || null}
             onChange={(id) => set({ zone: id })}
           />
         )}
@@ -66,8 +66,9 @@ export function TimingFields({ value: options, onChange }: Editing<Options>) {
             Where that time has passed, wait for the next day
           </Checkbox>
           <p className="muted small">
-            It reads zones such as Europe/Paris, or the codes of the larger countries. Without either, {zone} is used.
+            It reads zones such as Europe/Paris, or the codes and English names of the larger countries. Without either, {zone} is used.
           </p>
+          {options.zone && <WithoutZone zone={options.zone} />}
         </>
       )}
       {(kind === 'best' || kind === 'batches') && (
@@ -88,5 +89,24 @@ export function TimingFields({ value: options, onChange }: Editing<Options>) {
         </div>
       )}
     </>
+  );
+}
+
+/** Counts the contacts for whom an expression gives no zone. */
+function WithoutZone({ zone }: { zone: string }) {
+  const [condition, ofBase] = [`(${zone}) IS NULL`, useZone()];
+  const count = textOf(useQuery(`COUNT ${condition}`).data?.rows[0]?.[0]);
+  return (
+    Number(count) > 0 && (
+      <Notice tone="warning">
+        <div>
+          No time zone is known for{' '}
+          <ContactsLink condition={condition} title="Without a time zone">
+            {formatCount(count, 'contact')}
+          </ContactsLink>
+          . Those of them in the audience get it by the clock of {ofBase}.
+        </div>
+      </Notice>
+    )
   );
 }

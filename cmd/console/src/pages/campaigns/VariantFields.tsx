@@ -1,9 +1,9 @@
 import { NumberInput, Several, including, type Editing } from '../../mail/inputs';
 import { withOptions, type Options } from '../../mail/options';
-import { unquote } from '../../mail/text';
+import { requoted, unquote } from '../../mail/text';
 import { Plain, Select } from '../../ui';
 import { useSegmentOptions } from '../../ui/segments';
-import { segmentsOf, sharesOf, waterfallOf } from './variants';
+import { restOf, segmentsOf, sharesOf, variantWords, waterfallOf } from './variants';
 
 const ways = [
   { id: 'one', label: 'The same for everybody' },
@@ -17,20 +17,25 @@ export function VariantFields({ value: options, onChange }: Editing<Options>) {
   const set = (changes: Partial<Options>) => onChange(withOptions(options, changes));
   const way = options.split ? 'split' : segments ? 'segments' : options.variant ? 'stored' : 'one';
   const choose = (id: string) =>
-    set({ split: id === 'split' ? '(A = 10, B = 10)' : undefined, variant: id === 'segments' ? '' : undefined });
+    set({ split: id === 'split' ? '(A = 50, B = 50)' : undefined, variant: id === 'segments' ? '' : undefined });
   const setShare = (i: number, typed: string) =>
     set({ split: `(${shares.map(({ name, percent }, k) => `${name} = ${k === i ? typed : percent}`).join(', ')})` });
   return (
     <>
       <div className="row fields">
-        <Select label="Variants" options={including(ways, way, options.variant)} value={way} onChange={(id) => id !== way && choose(id)} />
+        <Select
+          label="Variants"
+          options={including(ways, way, variantWords(options))}
+          value={way}
+          onChange={(id) => id !== way && choose(id)}
+        />
       </div>
       {segments && (
         <>
           <Several
             label="Add a segment"
-            options={offered.filter(({ id }) => !segments.some((chosen) => chosen !== id && unquote(chosen) === unquote(id)))}
-            value={segments}
+            options={offered}
+            value={segments.map(requoted)}
             onChange={(chosen) => set({ variant: waterfallOf(chosen) })}
           />
           <p className="muted small">A contact’s variant is the name of the first of these segments that has them, or else “others”.</p>
@@ -42,7 +47,14 @@ export function VariantFields({ value: options, onChange }: Editing<Options>) {
           <NumberInput label={`${unquote(name)} in percent`} value={percent} onChange={(typed) => setShare(i, typed)} /> % of the contacts
         </div>
       ))}
-      {options.split && <p className="muted small">Nobody gets both. Afterwards you can send the better one to the rest.</p>}
+      {options.split && (
+        <p className="muted small">
+          Nobody gets both.{' '}
+          {restOf(options) > 0
+            ? `The other ${restOf(options)} % get nothing, until you send them the better one.`
+            : 'With smaller shares, you can send the better one to the rest afterwards.'}
+        </p>
+      )}
     </>
   );
 }

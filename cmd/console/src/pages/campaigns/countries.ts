@@ -69,8 +69,24 @@ const zones = {
 
 export const isCountry = (attribute: string): boolean => /country([ _-]?code)?$/i.test(attribute);
 
-/** `country` is an expression that gives a code such as DE. For any other value the zone is null. */
+/** Names that are in use beside the standard English ones. */
+const otherNames: Record<string, string[]> = {
+  CZ: ['Czech Republic'],
+  GB: ['UK', 'Great Britain', 'England', 'Scotland', 'Wales'],
+  HK: ['Hong Kong'],
+  KR: ['Korea'],
+  NL: ['The Netherlands', 'Holland'],
+  TR: ['Turkey'],
+  US: ['USA', 'United States of America'],
+};
+
+/** `country` is an expression that gives a code such as DE, or an English name. For any other value the zone is null. */
 export function zoneOfCountry(country: string): string {
-  const arms = Object.entries(zones).map(([code, zone]) => `WHEN ${quoteText(code)} THEN ${quoteText(zone)}`);
-  return `CASE upper(${country}) ${arms.join(' ')} END`;
+  const english = new Intl.DisplayNames('en', { type: 'region' });
+  const arms = Object.entries(zones).flatMap(([code, zone]) =>
+    [code, english.of(code) ?? code, ...(otherNames[code] ?? [])].map(
+      (name) => `WHEN ${quoteText(name.toUpperCase())} THEN ${quoteText(zone)}`,
+    ),
+  );
+  return `CASE upper(trim(${country})) ${arms.join(' ')} END`;
 }

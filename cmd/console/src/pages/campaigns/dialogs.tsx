@@ -12,6 +12,7 @@ import { TestRequest } from '../triggers/TestRequest';
 import { Outlook, totalOf, useOutlook } from './Outlook';
 import { problemsOfTiming } from './timing';
 import { TimingFields } from './TimingFields';
+import { variantsOf } from './variants';
 
 interface Props {
   campaign: Campaign;
@@ -49,7 +50,7 @@ function Send({ campaign, onClose }: Props) {
       <p>
         <Condition text={campaign.audience} />
       </p>
-      <Loaded remote={outlook}>{(answer) => <Outlook answer={answer} />}</Loaded>
+      <Loaded remote={outlook}>{(answer) => <Outlook answer={answer} options={campaign.options} />}</Loaded>
       {onlyLists && (
         <Notice tone="warning">The channel has no receiver, so nothing goes out. The contacts are listed for you to export.</Notice>
       )}
@@ -141,7 +142,9 @@ function Delete({ campaign, onClose }: Props) {
 }
 
 function Test({ campaign, onClose }: Props) {
-  return <TestRequest definition={{ name: `campaign ${campaign.name}` }} onClose={onClose} />;
+  return (
+    <TestRequest definition={{ name: `campaign ${campaign.name}` }} hasAddress variants={variantsOf(campaign.options)} onClose={onClose} />
+  );
 }
 
 export const dialogs = { Send, Test, Pause, Resume, Move, Cancel, Delete };

@@ -5,8 +5,9 @@ import type { Group } from '../../builder/model/draft';
 import { campaignIs, isUnderWay, loadCampaigns, type Campaign } from '../../mail/campaigns';
 import { assignments, clause, withOptions, type Options } from '../../mail/options';
 import { areFinished, conditionOf, rowsOf } from '../../mail/rows';
-import { allOf, outline, terms } from '../../mail/text';
+import { allOf, outline, requoted, terms } from '../../mail/text';
 import { noTime, problemsOfTiming, withoutTiming } from './timing';
+import { restOf, sharesOf } from './variants';
 
 export const everybody = '*';
 
@@ -21,7 +22,7 @@ export interface Draft {
   /** The campaigns whose recipients are left out. */
   without: string[];
   /** The A/B test whose rest it goes to. */
-  restOf?: string;
+  test?: string;
   options: Options;
 }
 
@@ -40,7 +41,7 @@ async function draftOf(client: Client, { name, audience, options }: Campaign, si
   const all = terms(audience).filter((term) => term !== 'TRUE');
   const membership = all.find((term) => /^IN SEGMENT \S+$/.test(outline(term)));
   const onlyIf = await rowsOf(client, allOf(all.filter((term) => term !== membership)), signal);
-  return { ...blankDraft(), name, segment: membership?.slice('IN SEGMENT '.length) ?? everybody, onlyIf, options };
+  return { ...blankDraft(), name, segment: membership ? requoted(membership.slice('IN SEGMENT '.length)) : everybody, onlyIf, options };
 }
 
 /** Opens the draft `name`. For a new one, the address may name a segment, a campaign to `copy`, and the `winner` that goes to its rest. */
@@ -58,7 +59,7 @@ export async function openDraft(
   if (winner === null)
     return { draft: { ...draft, name: `${draft.name} (copy)`, options: withOptions(draft.options, { at: draft.options.at && noTime }) } };
   const options = withOptions(withoutTiming(draft.options), { split: undefined, variant: quoteText(winner) });
-  return { draft: { ...draft, name: `${draft.name} (rest)`, restOf: draft.name, options } };
+  return { draft: { ...draft, name: `${draft.name} (rest)`, test: draft.name, options } };
 }
 
 const notPlanned = ({ name }: Campaign, ...tests: string[]) =>
@@ -76,13 +77,13 @@ function withoutRecipients(campaign: Campaign): string {
 const withoutTested = (test: Campaign): string[] =>
   test.state === 'cancelled' ? [withoutRecipients(test), notPlanned(test, 'held')] : [notPlanned(test)];
 
-export function audienceOf({ segment, alsoTo, notTo, onlyIf, without, restOf }: Draft, campaigns: Campaign[]): string {
+export function audienceOf({ segment, alsoTo, notTo, onlyIf, without, test }: Draft, campaigns: Campaign[]): string {
   const required = [
     segment === everybody ? '' : [segment, ...alsoTo].map((one) => `IN SEGMENT ${one}`).join(' OR '),
     ...notTo.map((one) => `NOT IN SEGMENT ${one}`),
     conditionOf(onlyIf),
     ...campaigns.filter(({ name }) => without.includes(name)).map(withoutRecipients),
-    ...campaigns.filter(({ name }) => name === restOf).flatMap(withoutTested),
+    ...campaigns.filter(({ name }) => name === test).flatMap(withoutTested),
   ];
   return allOf(required.filter((term) => term !== '')) || 'TRUE';
 }
@@ -93,7 +94,11 @@ export function problemsOf({ name, segment, onlyIf, options }: Draft): string[] 
     segment === '' && 'Choose the segment.',
     !areFinished(onlyIf) && 'Finish or remove the unfinished condition.',
     options.variant === '' && 'Add the segments that get a variant of their own.',
-    options.holdout === '' && 'Say how many are held out.',
+    options.holdout !== undefined &&
+      !(Number(options.holdout) > 0 && Number(options.holdout) < 100) &&
+      'Hold out more than 0 % and less than 100 %, or nobody.',
+    !sharesOf(options).every(({ percent }) => Number(percent) > 0) && 'Give each variant a share.',
+    restOf(options) < 0 && 'The shares of the variants are more than 100 % together.',
   ];
   return [...problems.filter((problem) => problem !== false), ...problemsOfTiming(options)];
 }

@@ -104,6 +104,7 @@ export function Contact({ id, onErased }: { id: string; onErased: (message: stri
             <div className="stack">
               <Segments contact={id} called={called} rows={those('segment')} statement={statement} />
               <Timeline
+                contact={id}
                 rows={those('event', 'entered', 'left')}
                 statement={statement}
                 hasOlder={those('more').length > 0}

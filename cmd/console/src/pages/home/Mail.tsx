@@ -3,7 +3,7 @@ import { isUnderWay, useCampaigns } from '../../mail/campaigns';
 import { ConsentQuestion } from '../../mail/Channels';
 import { campaignLink } from '../../mail/days';
 import { ResultFigures, byLastMail, useResultColumns } from '../../mail/numbers';
-import { StateBadge } from '../../mail/StateBadge';
+import { CampaignState } from '../../mail/StateBadge';
 import { triggerLink } from '../../mail/triggers';
 import { Card, Loaded, Plain, Table, href } from '../../ui';
 import { ConsentApart } from '../data/sources/joining';
@@ -53,9 +53,9 @@ export function Mail({ days }: { days: string }) {
       <ConsentQuestion />
       <ConsentApart hasLink />
       <Loaded remote={report}>{(answer) => content(records(answer))}</Loaded>
-      {underWay.map(({ name, state }) => (
+      {underWay.map(({ name, row }) => (
         <div key={name} className="row">
-          <StateBadge state={state} /> {link({ name })}
+          <CampaignState row={row} /> {link({ name })}
         </div>
       ))}
     </Card>

@@ -19,11 +19,11 @@ import { Frequency, Safety, Timing } from './GuardFields';
 import { isAnniversary, useMadeSegments } from './occasions';
 import { copyOf, openDraft } from './opening';
 import { Receiver } from './Receiver';
-import { usualHoldOutRecord, usualRecord } from './record';
+import { recordFor, usualHoldOutRecord, usualRecord } from './record';
 import { ReviewChange } from './ReviewChange';
 import { ReviewNew } from './ReviewNew';
 import { isSchedule, onSchedule, problemsOfSchedule, scheduleGuards, usualSchedule } from './schedule';
-import { preparationOf, useCandidates } from './segments';
+import { asFallback, preparationOf, useCandidates } from './segments';
 import { Source } from './Source';
 import { SplitField } from './SplitField';
 import { StepFields } from './StepFields';
@@ -43,7 +43,7 @@ export function NewTrigger() {
   const purchases = purchasesOf(roles.data);
   // Without a record there are no results.
   const options: Options = {
-    ...(mayRecord && event !== usualRecord && { record: usualRecord }),
+    ...(mayRecord && { record: usualRecord }),
     ...(repeats && scheduleGuards),
     ...firstGuards(on, purchases),
   };
@@ -97,7 +97,13 @@ function Form({ initial, stored, previous, purchases = [] }: FormProps) {
   const segments = candidates.data ?? [];
   const { value: typed, onChange: setDraft, forget } = useUnsaved(stored?.version ?? '', initial, withoutSecrets);
   const isDecided = typed.isUnchecked || channelNamed(channels.data, typed.options.channel) !== undefined || !channels.data;
-  const draft = isDecided ? typed : { ...typed, options: withOptions(typed.options, { channel: onlyChannel(channels.data) }) };
+  const draft = {
+    ...typed,
+    options: withOptions(typed.options, {
+      ...(!isDecided && { channel: onlyChannel(channels.data) }),
+      ...(!stored && typed.options.record === usualRecord && { record: recordFor(typed.on, segments) }),
+    }),
+  };
   const channel = channelNamed(channels.data, draft.options.channel);
   const ownReceiver = stored && !followsChannel(stored) ? stored.receiver : undefined;
   const [step, setStep] = useState<'editing' | 'refused' | 'reviewing'>('editing');
@@ -109,7 +115,8 @@ function Form({ initial, stored, previous, purchases = [] }: FormProps) {
   const canNarrow = !stored && segment !== undefined && on.kind === 'segment' && on.direction === 'entered';
   const { ofContact, outOfReachOf } = draft.conditions;
   const only = [conditionOf(ofContact), outOfReachOf && `NOT REACHABLE BY ${outOfReachOf}`].filter(Boolean).join(' AND ');
-  const preparation = segment && preparationOf(segment, segments, only);
+  const source = segment && outOfReachOf && channel ? asFallback(segment, segments, outOfReachOf, channel.name) : segment;
+  const preparation = source && preparationOf(source, segments, only);
   const lastWaitMs = draft.steps.reduce((sum, { after }) => sum + millisecondsOf(after), millisecondsOf(draft.options.after ?? '0s'));
   const outlastsDay = segment && isAnniversary(segment.condition) && lastWaitMs >= units.d.ms;
   const problems = [
@@ -146,7 +153,7 @@ function Form({ initial, stored, previous, purchases = [] }: FormProps) {
         )}
         <Source isNew={!stored} {...{ purchases, segments, segment, made, preparation, canNarrow }} value={draft} onChange={setDraft} />
         <Timing isOnEvent={on.kind === 'event'} {...guards} />
-        <StepFields value={draft.steps} onChange={(steps) => setDraft({ ...draft, steps })} />
+        <StepFields first={channel} value={draft.steps} onChange={(steps) => setDraft({ ...draft, steps })} />
         <Receiver stored={ownReceiver} ofChannel={channel?.receiver} previous={previous} value={draft} onChange={setDraft}>
           <ChannelField canNarrow={canNarrow || (!stored && on.kind === 'event')} value={draft} onChange={setDraft} />
         </Receiver>

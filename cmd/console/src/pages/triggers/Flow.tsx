@@ -4,7 +4,7 @@ import { Fragment, type ReactNode } from 'react';
 import { durationWords } from '../../mail/guards';
 import type { Definition } from '../../mail/triggers';
 import { Card, Plain, Sentence } from '../../ui';
-import { contactConditionOfStep } from './steps';
+import { byChannel, contactConditionOfStep } from './steps';
 import { Occasion } from './Summary';
 
 function Box({ Icon, title, children }: { Icon: LucideIcon; title: ReactNode; children?: ReactNode }) {
@@ -21,7 +21,8 @@ function Box({ Icon, title, children }: { Icon: LucideIcon; title: ReactNode; ch
   );
 }
 
-export function Flow({ definition: { on, options, steps } }: { definition: Definition }) {
+export function Flow({ definition }: { definition: Definition }) {
+  const { on, options, steps } = definition;
   const waits = [on.kind === 'event' && on.due, options.after].flatMap((wait) => (wait ? durationWords(wait) : []));
   const all = [{ wait: waits.join(' and '), after: '', where: '' }, ...steps.map((step) => ({ ...step, wait: durationWords(step.after) }))];
   const exit =
@@ -39,7 +40,7 @@ export function Flow({ definition: { on, options, steps } }: { definition: Defin
                 <Clock /> <Plain>{step.wait}</Plain>
               </li>
             )}
-            <Box Icon={Mail} title={`Step ${i + 1}`}>
+            <Box Icon={Mail} title={<Plain>{`Step ${i + 1}${byChannel(definition, i + 1)}`}</Plain>}>
               {step.where && <Sentence condition={contactConditionOfStep(step, on) ?? step.where} />}
             </Box>
           </Fragment>

@@ -3,7 +3,7 @@ import { quoteName, records, textOf, useQuery, useRemote, useSchema, useZone, ty
 import { reasonWords } from '../../mail/guards';
 import { totalOf, type Definition, type Stored, type Tally } from '../../mail/triggers';
 import { Badge, Loaded, formatCount, formatNumber, type TableColumn } from '../../ui';
-import { everyMs, List, time } from './Messages';
+import { everyMs, List, stepColumns, time } from './Messages';
 import { dueOf, loadOutlooks, type Outlook } from './outlook';
 
 /** The conditions take more to evaluate than the lists to read. */
@@ -41,7 +41,8 @@ interface Props {
 
 const keysOf = (messages: Row[]) => messages.map(({ key }) => textOf(key));
 
-function Waiting({ definition: { on, options, steps }, ...list }: Props) {
+function Waiting({ definition, ...list }: Props) {
+  const { on, options, steps } = definition;
   const [zone, schema] = [useZone(), useSchema().data];
   const { rows, tally } = list;
   const isChecked = on.kind === 'event' && on.where !== '' && steps.length === 0;
@@ -66,7 +67,7 @@ function Waiting({ definition: { on, options, steps }, ...list }: Props) {
   };
   const columns: TableColumn<Row>[] = [
     { title: 'Why', cell: (row) => reasonWords(textOf(row.reason)) },
-    ...(steps.length > 0 ? [{ title: 'Step', cell: (row: Row) => textOf(row.step) }] : []),
+    ...stepColumns(definition),
     time(`Until (${zone})`, 'until'),
     ...(due && !outlooks.error ? [outlook] : []),
   ];
@@ -99,7 +100,11 @@ function Forecast({ outlooks, isLimited, isPart }: { outlooks: Remote<Map<string
   );
 }
 
-function HeldBack({ tally, rows, statement }: Props) {
-  const columns = [{ title: 'Why', cell: (row: Row) => reasonWords(textOf(row.reason)) }, time(`When (${useZone()})`, 'held_at')];
+function HeldBack({ definition, tally, rows, statement }: Props) {
+  const columns = [
+    { title: 'Why', cell: (row: Row) => reasonWords(textOf(row.reason)) },
+    ...stepColumns(definition),
+    time(`When (${useZone()})`, 'held_at'),
+  ];
   return <List title="Held back" total={totalOf(tally)} {...{ tally, rows, statement, columns }} />;
 }

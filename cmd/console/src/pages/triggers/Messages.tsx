@@ -3,8 +3,21 @@ import { useState, type ReactNode } from 'react';
 import { quoteName, records, textOf, useQuery, useZone, type Row } from '../../api';
 import { ContactLink, useReadableAttributes } from '../../builder/panels/MemberTable';
 import { reasonWords } from '../../mail/guards';
-import type { Stored, Tally } from '../../mail/triggers';
-import { Card, Loaded, Table, TextField, Value, contactName, formatNumber, namesContacts, sentence, type TableColumn } from '../../ui';
+import type { Definition, Stored, Tally } from '../../mail/triggers';
+import {
+  Card,
+  Loaded,
+  Plain,
+  Table,
+  TextField,
+  Value,
+  contactName,
+  formatNumber,
+  namesContacts,
+  sentence,
+  type TableColumn,
+} from '../../ui';
+import { byChannel } from './steps';
 
 export const everyMs = 2000;
 const rowsAtFirst = 10;
@@ -25,6 +38,14 @@ export const time = (title: string, column: string): TableColumn<Row> => ({
   title,
   cell: (row) => <Value cell={row[column]} type="TIMESTAMP" />,
 });
+
+/** The step of a message, with its channel if the steps differ in that. There is no column for a trigger without steps. */
+export function stepColumns(definition: Definition): TableColumn<Row>[] {
+  const cell = ({ step }: Row) => <Plain>{textOf(step) + byChannel(definition, Number(step))}</Plain>;
+  return definition.steps.length > 0 ? [{ title: 'Step', cell }] : [];
+}
+
+export const failure: TableColumn<Row> = { title: 'Why', cell: (row) => sentence(textOf(row.error)) };
 
 interface ListProps {
   title: string;
@@ -80,7 +101,7 @@ export function List({ title, total, tally = [], rows, columns, statement, lead,
 export function Failed({ trigger: { definition, failed }, children }: { trigger: Stored; children: ReactNode }) {
   const zone = useZone();
   const parked = useQuery(failed ? `SHOW PARKED OF TRIGGER ${quoteName(definition.name)}` : null, { everyMs });
-  const columns = [{ title: 'Why', cell: (row: Row) => sentence(textOf(row.error)) }, time(`When (${zone})`, 'at')];
+  const columns = [failure, ...stepColumns(definition), time(`When (${zone})`, 'at')];
   return (
     <Loaded remote={parked}>
       {(answer) => (

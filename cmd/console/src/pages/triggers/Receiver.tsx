@@ -1,5 +1,6 @@
 import type { ReactNode } from 'react';
 import { quoteText } from '../../api';
+import { Code } from '../../mail/Code';
 import { titles } from '../../mail/guards';
 import { DurationInput, RemoveButton, Several, including, type Editing } from '../../mail/inputs';
 import { withOptions, type Options } from '../../mail/options';
@@ -74,7 +75,7 @@ function Fields({ value: draft, onChange }: Editing<Draft>) {
       <Several
         label="Add data"
         options={options}
-        other={(field) => (/^\w+$/.test(field) ? readable(field) : <code>{field}</code>)}
+        other={(field) => (/^\w+$/.test(field) ? readable(field) : <Code text={field} instead="a computed value" />)}
         value={shown}
         onChange={(ids) => onChange({ ...draft, fields: ids.map(spelled) })}
       />
@@ -165,10 +166,8 @@ function Request({ isTopic, value: options, onChange }: Editing<Options> & { isT
         )}
         {kept.length > 0 && (
           <p className="muted wrap">
-            These options stay as they are:{' '}
-            <code>
-              <Plain>{kept.map((pair) => pair.join(' = ')).join(', ')}</Plain>
-            </code>
+            These stay as they are:{' '}
+            <Code text={kept.map((pair) => pair.join(' = ')).join(', ')} instead="settings that were written as code" />
           </p>
         )}
       </div>

@@ -6,7 +6,9 @@ import { triggerIs, type Definition, type Stored } from '../../mail/triggers';
 import { useRising } from '../../mail/useRising';
 import { Button, Card, Empty, ErrorNote } from '../../ui';
 import { Aftermath } from './Aftermath';
-import { recordDeclarations, usualRecord } from './record';
+import { recordDeclarations, recordFor } from './record';
+import { useCandidates } from './segments';
+import { byChannel } from './steps';
 import { Versions } from './Versions';
 
 /** What the mails of a trigger have brought. */
@@ -18,7 +20,11 @@ export function Report({ trigger: { definition, delivered } }: { trigger: Stored
   return (
     <ServerReport
       subject={`TRIGGER ${quoteName(name)}`}
-      splits={steps.length > 0 ? [{ id: 'STEP', label: 'Step' }] : []}
+      splits={[
+        ...(steps.length > 0 ? [{ id: 'STEP', label: 'Step' }] : []),
+        ...(steps.some(({ channel }) => channel) ? [{ id: 'CHANNEL', label: 'Channel' }] : []),
+      ]}
+      partName={(split, part) => (split === 'STEP' ? part + byChannel(definition, Number(part)) : part)}
       isSending={isSending}
     >
       {(row) => (
@@ -33,7 +39,8 @@ export function Report({ trigger: { definition, delivered } }: { trigger: Stored
 
 function Unrecorded({ definition: { name, on, options, version } }: { definition: Definition }) {
   const mayRecord = useAccess().can('define', 'export', 'ingest');
-  const { record = usualRecord } = options;
+  const segments = useCandidates().data;
+  const { record = recordFor(on, segments ?? []) } = options;
   const declarations = recordDeclarations({ record }, useSchema().data);
   const change = useChange({
     declarations,
@@ -46,7 +53,7 @@ function Unrecorded({ definition: { name, on, options, version } }: { definition
       <Empty title="Its messages are not recorded under its name">
         <p>With an event for each message, you see here who opened, clicked and bought.</p>
         {mayRecord && (
-          <Button isPending={change.pending} onPress={() => change.run()}>
+          <Button isDisabled={!segments} isPending={change.pending} onPress={() => change.run()}>
             Record them from now on
           </Button>
         )}

@@ -59,7 +59,15 @@ export function ReviewNew({ draft, preparation, ignoresConsent, onSaved, onClose
         onClose={afterSecret}
       />
     );
-  if (step === 'test') return <TestRequest definition={{ name, on }} isUnstarted onClose={onSaved} />;
+  if (step === 'test')
+    return (
+      <TestRequest
+        definition={{ name, on, steps: draft.steps }}
+        hasAddress={!draft.url.trim() && draft.sameReceiverAs === undefined}
+        isUnstarted
+        onClose={onSaved}
+      />
+    );
   return (
     <ChangeDialog
       title={<Plain>{`Start ${name}?`}</Plain>}

@@ -1,5 +1,6 @@
 import { useState } from 'react';
 import { quoteName, useSchema } from '../../api';
+import { Code } from '../../mail/Code';
 import { ConditionRows } from '../../mail/ConditionRows';
 import { readDuration } from '../../mail/guards';
 import { clockOf, daytime } from '../../mail/hours';
@@ -69,9 +70,8 @@ export function Source(props: Props) {
   // The usual record was not asked for, so it goes where the server would refuse it.
   const change = (next: Draft) => {
     const sendsBoth = next.on.kind === 'segment' && next.on.direction === 'both';
-    const canRecord = next.on.kind === 'event' ? next.on.event !== usualRecord : !sendsBoth;
     const options = withOptions(next.options, {
-      ...(!canRecord && next.options.record === usualRecord && { record: undefined }),
+      ...(sendsBoth && next.options.record === usualRecord && { record: undefined }),
     });
     onChange({ ...next, options });
   };
@@ -213,9 +213,7 @@ function EventConditions({ event, value, onChange }: Editing<Conditions> & { eve
         <div key={i} className="field">
           <div className="row">
             <span className="label">Also required</span>
-            <code className="wrap">
-              <Plain>{term}</Plain>
-            </code>
+            <Code text={term} instead="a condition that was written as code" />
             <RemoveButton what="this requirement" onPress={() => onChange({ ...value, other: value.other.toSpliced(i, 1) })} />
           </div>
           <CodeOnly>

@@ -1,10 +1,16 @@
 import { Plus } from 'lucide-react';
+import { channelNamed, channelOptions, useChannels, type Channel } from '../../mail/channels';
+import { Code } from '../../mail/Code';
 import { ConditionRows } from '../../mail/ConditionRows';
-import { DurationInput, RemoveButton, type Editing } from '../../mail/inputs';
-import { Button, Card, Plain } from '../../ui';
+import { none } from '../../mail/GuardSwitch';
+import { DurationInput, RemoveButton, including, type Editing } from '../../mail/inputs';
+import { unquote } from '../../mail/text';
+import { Button, Card, Notice, Select, href } from '../../ui';
 import { newStep, type StepDraft } from './steps';
 
-export function StepFields({ value: steps, onChange }: Editing<StepDraft[]>) {
+/** `first` is the channel of the trigger itself. */
+export function StepFields({ first, value: steps, onChange }: Editing<StepDraft[]> & { first: Channel | undefined }) {
+  const others = (useChannels().data ?? []).filter(({ name }) => name !== first?.name);
   const add = (
     <Button onPress={() => onChange([...steps, newStep()])}>
       <Plus /> Add a step
@@ -27,10 +33,16 @@ export function StepFields({ value: steps, onChange }: Editing<StepDraft[]>) {
             after the message before
             <RemoveButton what={`step ${i + 2}`} onPress={() => onChange(steps.toSpliced(i, 1))} />
           </div>
+          {(others.length > 0 || step.channel) && (
+            <StepChannel
+              number={i + 2}
+              others={others}
+              value={step.channel}
+              onChange={(channel) => onChange(steps.with(i, { ...step, channel }))}
+            />
+          )}
           {step.where ? (
-            <code>
-              <Plain>{step.where}</Plain>
-            </code>
+            <Code text={step.where} instead="It has a condition that was written as code, which stays as it is." />
           ) : (
             <ConditionRows
               label="Skip it unless the contact matches"
@@ -40,6 +52,45 @@ export function StepFields({ value: steps, onChange }: Editing<StepDraft[]>) {
           )}
         </div>
       ))}
+      {steps.length > 0 && others.length === 0 && (
+        <p className="muted small">
+          To send a step in another way, such as by SMS, first{' '}
+          <a className="contacts-link" href={href(['campaigns'])}>
+            add a channel
+          </a>
+          .
+        </p>
+      )}
     </Card>
+  );
+}
+
+function StepChannel({ number, others, value, onChange }: Editing<string | undefined> & { number: number; others: Channel[] }) {
+  const options = including(
+    [{ id: none, label: 'the same channel as step 1' }, ...channelOptions(others)],
+    value ?? '',
+    unquote(value ?? ''),
+  );
+  return (
+    <>
+      <div className="row">
+        Send it by
+        <Select
+          hideLabel
+          label={`Channel of step ${number}`}
+          options={options}
+          value={value ?? none}
+          onChange={(id) => onChange(id === none ? undefined : id)}
+        />
+      </div>
+      {value && channelNamed(others, value)?.receiver === '' && (
+        <Notice tone="warning">This channel has no receiver yet. Give it one on the page Campaigns.</Notice>
+      )}
+      {value && (
+        <p className="muted small">
+          It goes to that channel’s receiver, within its hours and its cap. A contact whom it cannot reach skips the step.
+        </p>
+      )}
+    </>
   );
 }

@@ -2,7 +2,7 @@
 import { quoteName, useZone } from '../../api';
 import { durationWords, guardSentences, millisecondsOf, readDuration } from '../../mail/guards';
 import { terms, unquote, allOf } from '../../mail/text';
-import type { Definition, OnEvent } from '../../mail/triggers';
+import type { Definition, OnEvent, Step } from '../../mail/triggers';
 import { Plain, segmentLink, useNames, useSentence } from '../../ui';
 import type { Names } from '../../ui/names';
 import { contactConditionOf, eventTermsOf, repeatIn, unlessOf } from './conditions';
@@ -34,7 +34,7 @@ interface SummaryProps extends Pick<Definition, 'on' | 'options' | 'receiver'> {
   fields?: string[];
   /** The condition by which its segment is yet to be narrowed. */
   only?: string;
-  steps: { after: string }[];
+  steps: Pick<Step, 'after' | 'channel'>[];
 }
 
 /** The steps from the occasion to the receiver. */
@@ -63,9 +63,9 @@ export function Summary({ on, options, receiver, fields = [], only, steps }: Sum
       <li>
         Sends to <Plain>{receiver || '…'}</Plain>
       </li>
-      {steps.map(({ after }, i) => (
+      {steps.map(({ after, channel }, i) => (
         <li key={i}>
-          Sends step {i + 2} after another {durationWords(after)}
+          <Plain>{`Sends step ${i + 2}${channel ? ` by ${unquote(channel)}` : ''} after another ${durationWords(after)}`}</Plain>
         </li>
       ))}
     </ol>

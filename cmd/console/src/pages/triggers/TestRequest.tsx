@@ -13,6 +13,7 @@ import {
   useSchema,
 } from '../../api';
 import type { Client, Row } from '../../api';
+import { clause } from '../../mail/options';
 import { triggerIs, type Definition } from '../../mail/triggers';
 import { Button, Dialog, ErrorNote, Loaded, Notice, Plain, Select, TextField, sentence, visibleLines } from '../../ui';
 import { isEmail } from './fields';
@@ -21,6 +22,8 @@ const directions = [
   { id: ' ENTERED', label: 'entered' },
   { id: ' LEFT', label: 'left' },
 ];
+
+const choicesOf = (ids: string[]) => ids.map((id) => ({ id, label: id }));
 
 async function idOf(client: Client, typed: string, emails: string[], signal: AbortSignal): Promise<string> {
   const matches = ['id = $typed', ...emails.map((name) => `lower(${quoteName(name)}) = lower($typed)`)].join(' OR ');
@@ -46,26 +49,40 @@ function indented(body: string): string {
 }
 
 interface Props {
-  definition: Pick<Definition, 'name'> & Partial<Pick<Definition, 'on'>>;
+  definition: Pick<Definition, 'name'> & Partial<Pick<Definition, 'on' | 'steps'>>;
+  /** The first message goes to the receiver of its channel, and so has an address. */
+  hasAddress: boolean;
+  /** Those of a campaign. */
+  variants?: string[];
   /** The trigger has been paused since it was made, and the dialog offers to start it. */
   isUnstarted?: boolean;
   onClose: () => void;
 }
 
 /** Shows a request as it would be sent, and sends it when asked to. */
-export function TestRequest({ definition: { name, on }, isUnstarted, onClose }: Props) {
+export function TestRequest({ definition: { name, on, steps = [] }, hasAddress, variants = [], isUnstarted, onClose }: Props) {
   const [client, access, attributes] = [useClient(), useAccess(), useSchema().data?.attributes ?? []];
   const [typed, setTyped] = useState('');
   const [direction, setDirection] = useState(' ENTERED');
+  const [step, setStep] = useState('1');
+  const [address, setAddress] = useState('');
+  const [variant, setVariant] = useState(variants[0]);
   const [outcome, setOutcome] = useState<Row>();
   const sendsBoth = on?.kind === 'segment' && on.direction === 'both';
   const emails = attributes
     .filter((a) => isEmail(a.name) && a.type === 'TEXT' && (!a.personal || access.can('personal')))
     .map((a) => a.name);
-  const preview = useRemote(JSON.stringify([typed.trim(), direction]), async (client, signal) => {
+  const takesAddress = hasAddress || steps[Number(step) - 2]?.channel !== undefined;
+  const options = [
+    ...(steps.length > 0 ? [`step = ${step}`] : []),
+    ...(takesAddress && address.trim() ? [`address = ${quoteText(address.trim())}`] : []),
+    ...(variant === undefined ? [] : [`variant = ${quoteText(variant)}`]),
+  ];
+  const preview = useRemote(JSON.stringify([typed.trim(), direction, options]), async (client, signal) => {
     const contact = typed.trim() && ` FOR ${quoteText(await idOf(client, typed.trim(), emails, signal))}`;
-    const statement = `TEST TRIGGER ${quoteName(name)}${sendsBoth ? direction : ''}${contact}`;
-    return { statement, request: records(await client.query(`${statement} WITH (dry_run)`, { signal }))[0] ?? {} };
+    const statementWith = (...more: string[]) =>
+      [`TEST TRIGGER ${quoteName(name)}${sendsBoth ? direction : ''}${contact}`, ...clause('WITH', [...options, ...more])].join(' ');
+    return { statement: statementWith(), request: records(await client.query(statementWith('dry_run'), { signal }))[0] ?? {} };
   });
   const send = useAction(async (statement: string) => {
     setOutcome(undefined);
@@ -80,8 +97,13 @@ export function TestRequest({ definition: { name, on }, isUnstarted, onClose }: 
       <div className="row fields">
         <TextField label="With the data of (id or email address)" placeholder="a made-up contact" value={typed} onChange={setTyped} />
         {sendsBoth && <Select label="As if the contact had" options={directions} value={direction} onChange={setDirection} />}
+        {takesAddress && <TextField label="Send it to" placeholder="the contact’s address" value={address} onChange={setAddress} />}
+        {steps.length > 0 && (
+          <Select label="Step" options={choicesOf([0, ...steps].map((_, i) => String(i + 1)))} value={step} onChange={setStep} />
+        )}
+        {variant !== undefined && <Select label="Variant" options={choicesOf(variants)} value={variant} onChange={setVariant} />}
       </div>
-      {typed.trim() !== '' && (
+      {typed.trim() !== '' && !(takesAddress && address.trim()) && (
         <Notice tone="warning">The request is marked as a test. A receiver that ignores the mark mails this contact.</Notice>
       )}
       <Loaded remote={preview}>

@@ -5,7 +5,7 @@ import { Unchecked } from '../../mail/Channels';
 import { StateBadge } from '../../mail/StateBadge';
 import { followsChannel, triggerLink, type Definition, type Stored } from '../../mail/triggers';
 import { Button, Card, ErrorNote, Figures, LinkButton, MenuButton, Notice, Page, Plain } from '../../ui';
-import { formatCount, formatDuration, formatTime, href, navigate, sentence } from '../../ui';
+import { formatCount, formatDuration, formatTime, href, navigate, useWording } from '../../ui';
 import { dialogs } from './dialogs';
 import { useFieldOffers } from './fields';
 import { Flow } from './Flow';
@@ -91,7 +91,7 @@ export function Trigger({ trigger, all }: { trigger: Stored; all: Remote<Stored[
 }
 
 function Activity({ trigger }: { trigger: Stored }) {
-  const zone = useZone();
+  const [zone, word] = [useZone(), useWording()];
   const { error, errorAt, lagSeconds, skipped } = trigger;
   const waiting = useWaiting(trigger);
   const { on } = trigger.definition;
@@ -114,7 +114,7 @@ function Activity({ trigger }: { trigger: Stored }) {
       {Boolean(skipped) && <Notice>{formatCount(skipped ?? 0, 'message')} left out: the contact was erased, or lacked a value.</Notice>}
       {error && (
         <Notice tone={trigger.state === 'active' ? 'neutral' : 'warning'}>
-          Last problem{errorAt && ` at ${formatTime(errorAt, zone)} (${zone})`}: {sentence(error)}
+          Last problem{errorAt && ` at ${formatTime(errorAt, zone)} (${zone})`}: {word(error).message}
         </Notice>
       )}
     </Card>

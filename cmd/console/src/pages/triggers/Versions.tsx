@@ -3,6 +3,7 @@ import { quoteText, records, textOf, useRemote, type Client, type Row } from '..
 import { countEach } from '../../builder/counting';
 import { countedIn, useResultColumns } from '../../mail/numbers';
 import type { Definition } from '../../mail/triggers';
+import { Winner } from '../../mail/Winner';
 import { Card, Loaded, Table } from '../../ui';
 import { mailsOf } from './record';
 import { randomTerm, splitIn } from './split';
@@ -22,7 +23,11 @@ async function compare(client: Client, definition: Definition, since: string, ro
     Object.assign(b, { [of]: inB, [`${of}_if`]: conditions[1] });
     if (of === 'sent') continue;
     const counts = `targeted = ${textOf(b.sent)}, targeted_bought = ${inB}, held_out = ${textOf(a.sent)}, held_out_bought = ${inA}`;
-    b[`p_${of}`] = records(await client.query(`REPORT LIFT WITH (${counts})`, { signal }))[0]?.p_value;
+    // A trigger goes on sending, so its numbers are never final.
+    const { p_value, verdict } = records(await client.query(`REPORT LIFT WITH (${counts}, running)`, { signal }))[0] ?? {};
+    b[`p_${of}`] = p_value;
+    const winner = { working: b, harming: a }[textOf(verdict)];
+    if (winner) winner.won_on = [winner.won_on, of].filter(Boolean).map(textOf).join(', ');
   }
   return [a, b];
 }
@@ -39,12 +44,17 @@ export function Versions({ definition, row }: { definition: Definition; row: Row
     <Card title="A/B test">
       <Loaded remote={versions}>
         {(rows) => (
-          <Table label="Versions" columns={[{ title: 'Version', cell: ({ name }) => textOf(name) }, ...resultColumns(rows)]} rows={rows} />
+          <>
+            <Winner rows={rows} nameOf={({ name }) => textOf(name)} />
+            <Table
+              label="Versions"
+              columns={[{ title: 'Version', cell: ({ name }) => textOf(name) }, ...resultColumns(rows)]}
+              rows={rows}
+            />
+          </>
         )}
       </Loaded>
-      <p className="muted small">
-        They differ clearly where p is below 0.01. Contacts who had a mail of this trigger before the test are left out.
-      </p>
+      <p className="muted small">Contacts who had a mail of this trigger before the test are left out.</p>
     </Card>
   );
 }

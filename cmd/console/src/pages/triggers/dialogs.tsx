@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { quoteName, textOf, useQuery } from '../../api';
 import { ChangeDialog } from '../../mail/ChangeDialog';
 import { SecretDialog, newSecret } from '../../mail/Secret';
-import { triggerIs, type Stored } from '../../mail/triggers';
+import { followsChannel, triggerIs, type Stored } from '../../mail/triggers';
 import { Loaded, Plain, Select, formatCount, href, navigate } from '../../ui';
 import { TestRequest } from './TestRequest';
 import { useWaiting } from './waiting';
@@ -109,6 +109,8 @@ function NewSecret({ trigger: { definition }, onClose }: Props) {
   );
 }
 
-const Test = ({ trigger, onClose }: Props) => <TestRequest definition={trigger.definition} onClose={onClose} />;
+const Test = ({ trigger, onClose }: Props) => (
+  <TestRequest definition={trigger.definition} hasAddress={followsChannel(trigger.definition)} onClose={onClose} />
+);
 
 export const dialogs = { Resume, SendToMembers, Delete, GiveUp, NewSecret, Test };

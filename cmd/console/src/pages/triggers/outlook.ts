@@ -31,12 +31,15 @@ async function batchesOf(client: Client, on: OnEvent, due: string, condition: st
     batches.set(id, { keys: [...(batches.get(id)?.keys ?? []), textOf(message.key)], events: 0, matching: 0 });
   }
   const instants = [...new Set(messages.map((message) => quoteText(textOf(message.due))))];
-  const { rows } = await client.query(
-    `SELECT contact, ${due}, count(*), count(*) FILTER (WHERE ${condition})\n` +
-      `FROM ${quoteName(on.event)}${on.alias && ` AS ${on.alias}`}\n` +
-      `WHERE contact IN $ids AND ${due} IN (${instants.join(', ')}) GROUP BY 1, 2`,
-    { params: { ids: contactsOf(messages) }, signal },
-  );
+  // The server would warn of grouping by an instant, which is meant here.
+  const { rows } = await client
+    .withholding(() => true)
+    .query(
+      `SELECT contact, ${due}, count(*), count(*) FILTER (WHERE ${condition})\n` +
+        `FROM ${quoteName(on.event)}${on.alias && ` AS ${on.alias}`}\n` +
+        `WHERE contact IN $ids AND ${due} IN (${instants.join(', ')}) GROUP BY 1, 2`,
+      { params: { ids: contactsOf(messages) }, signal },
+    );
   for (const [contact, instant, events, matching] of rows) {
     const batch = batches.get(idOf(contact, instant));
     if (batch) Object.assign(batch, { events: numberOf(events), matching: numberOf(matching) });

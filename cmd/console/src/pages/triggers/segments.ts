@@ -1,6 +1,7 @@
 // The segments that a trigger can be on, and how one that is not live gets there.
 import { quoteName, quoteText, records, textOf, useRemote, type Client, type Declaration, type Remote } from '../../api';
-import { terms } from '../../mail/text';
+import { reachableBy } from '../../mail/channels';
+import { allOf, namePattern, requoted, terms, unquote } from '../../mail/text';
 
 export interface Candidate {
   name: string;
@@ -59,6 +60,35 @@ const isMembership = (term: string, segment: string): boolean =>
 /** The segments that hold only members of another, such as those of them who match more. */
 export const partsOf = (segment: string, all: Candidate[]): Candidate[] =>
   all.filter(({ kind, condition }) => kind === 'live' && terms(condition).some((term) => isMembership(term, segment)));
+
+/** The names in the condition of a segment, and in those of the segments that it names. */
+export function namesReadBy(segment: string, all: Candidate[]): string[] {
+  const names = new Set([segment]);
+  for (const name of names) {
+    const condition = all.find((one) => one.name === name)?.condition ?? '';
+    for (const word of condition.match(new RegExp(namePattern, 'gu')) ?? []) names.add(unquote(word));
+  }
+  return [...names];
+}
+
+/** The conditions that the members of a segment must all meet, with those of the segments that they must be in. */
+function requiredOf(condition: string, all: Candidate[]): string[] {
+  return terms(condition).flatMap((term) => {
+    const inner = all.find(({ name, kind }) => kind !== 'static' && isMembership(term, name));
+    return inner ? requiredOf(inner.condition, all) : term;
+  });
+}
+
+/**
+ * Returns the segment for a trigger on `channel` that is the fall-back of another. A segment that asks for the other channel's reach has
+ * nobody out of it, so a new one asks for the reach of `channel` instead.
+ */
+export function asFallback(segment: Candidate, all: Candidate[], outOfReachOf: string, channel: string): Candidate {
+  const required = segment.kind === 'static' ? [] : requiredOf(segment.condition, all);
+  const others = required.filter((term) => requoted(/^REACHABLE BY (.*)$/s.exec(term)?.[1]?.toLowerCase() ?? '') !== outOfReachOf);
+  if (others.length === required.length) return segment;
+  return { name: `${segment.name} by ${channel}`, kind: 'made', version: '', condition: allOf([...others, reachableBy(channel)]) };
+}
 
 /** Only a live segment knows who enters and leaves. `only` is a further condition, or empty. Undefined if the segment can stay as it is. */
 export function preparationOf({ name, kind, version, condition }: Candidate, all: Candidate[], only: string): Preparation | undefined {

@@ -3,6 +3,7 @@ import type { Client } from '../../api';
 import * as blank from '../../builder/model/blank';
 import type { Group } from '../../builder/model/draft';
 import { conditionOf, rowsOf } from '../../mail/rows';
+import { unquote } from '../../mail/text';
 import type { Definition, Step } from '../../mail/triggers';
 import { contactConditionOf } from './conditions';
 
@@ -21,8 +22,14 @@ export async function openStep(client: Client, step: Step, on: Definition['on'],
   return condition ? { ...step, where: '', rows: await rowsOf(client, condition, signal) } : { ...step, rows: blank.group() };
 }
 
-export function stepText({ after, where, rows }: StepDraft, on: Definition['on']): string {
+export function stepText({ after, where, rows, channel }: StepDraft, on: Definition['on']): string {
   const ofContact = conditionOf(rows);
   const condition = where || (ofContact && on.kind === 'event' ? `contact IN (${ofContact})` : ofContact);
-  return `THEN AFTER ${after}${condition && ` WHERE (${condition})`}`;
+  return `THEN AFTER ${after}${condition && ` WHERE (${condition})`}${channel ? ` WITH (channel = ${channel})` : ''}`;
+}
+
+/** The words that follow a step's number, such as " by sms". They are empty unless the steps of the flow differ in their channels. */
+export function byChannel({ options, steps }: Pick<Definition, 'options' | 'steps'>, step: number): string {
+  const channel = steps[step - 2]?.channel ?? options.channel;
+  return channel && steps.some((one) => one.channel) ? ` by ${unquote(channel)}` : '';
 }

@@ -61,8 +61,11 @@ test('a random split is read as it was written, on an event and on a segment', (
 });
 
 test('steps are cut only at a THEN AFTER that joins them', () => {
-  expect(readSteps("THEN AFTER 1d WHERE (note = ') THEN AFTER ') THEN AFTER 2h")).toEqual([
+  expect(
+    readSteps("THEN AFTER 1d WHERE (note = ') THEN AFTER ') THEN AFTER 2h THEN AFTER 1d WHERE (a WITH (b)) WITH (channel = sms)"),
+  ).toEqual([
     { after: '1d', where: "note = ') THEN AFTER '" },
     { after: '2h', where: '' },
+    { after: '1d', where: 'a WITH (b)', channel: 'sms' },
   ]);
 });
