@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/internal/plain"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/query/calendar"
@@ -89,8 +88,8 @@ func (c *guardChange) release() *protocol.Release {
 	p := c.preview
 	r := &protocol.Release{Released: c.released(), HeldBack: p.HeldBack, Unread: c.unread, Notes: c.forgotten("the trigger's limits")}
 	r.Waiting = p.Released + p.Ready + p.Waiting - r.Released
-	if kept := c.keptDues(); kept != "" {
-		r.Notes = append(r.Notes, plain.Message(kept))
+	if c.keptDues() != "" {
+		r.Notes = append(r.Notes, "the events that wait stay due at their earlier times")
 	}
 	return r
 }
