@@ -336,6 +336,34 @@ for (const [name, action] of Object.entries(actions)) {
   });
 }
 
+test('each of these actions changes nothing if the server refuses its last statement', { tag: '@slow' }, async ({ page, receiver }) => {
+  let writesUntilRefusal = Infinity;
+  await page.route('**/v1/query*', (route) => {
+    const body = route.request().postData() ?? '';
+    if (isWrite(body)) writesUntilRefusal--;
+    const isRefused = isWrite(body) && writesUntilRefusal === 0;
+    return route.continue(isRefused ? { postData: JSON.stringify({ statement: 'COUNT refused_on_purpose', base: 'cuts' }) } : {});
+  });
+  for (const [name, action] of Object.entries(actions)) {
+    await test.step(name, async () => {
+      await page.goto('about:blank');
+      Object.assign(receiver, { status: 422, accepted: [] });
+      const given = [mailChannel(receiver.url), 'CREATE LIVE SEGMENT members AS opt_in', ...action.given(receiver.url)];
+      const client = await createBase('cuts', ...people('a', 'b'), ...given);
+      await expectSoon(() => stateOf(client, action), action.opensFrom ?? action.states[0]);
+      await page.goto(`/#/${action.place}base=cuts`);
+      const submit = await action.open(page);
+      const definitions = async () => (await client.query('SHOW DEFINITIONS')).rows;
+      const before = await definitions();
+      writesUntilRefusal = (action.declarations ?? 0) + 1;
+      await submit.click();
+      await expect(page.getByText('refused_on_purpose')).toBeVisible();
+      expect(await stateOf(client, action)).toBe(action.states[0]);
+      expect(await definitions()).toEqual(before);
+    });
+  }
+});
+
 // The server keeps no record of a test, so nothing can settle its lost answer.
 test('a test mail that is cut off is not repeated, and the page says who knows of it', async ({ page, receiver }) => {
   const wire = await wireOf(page);

@@ -1,7 +1,7 @@
 // Who got which message on which channel, and why somebody did not.
 import type { Page } from '@playwright/test';
 import { records } from '../src/api';
-import { createBase, dropIfThere, expect, expectAccessible, screenshots, settled } from './harness';
+import { createBase, dropIfThere, expect, expectAccessible, logInWithNewToken, screenshots, settled } from './harness';
 import {
   addCondition,
   button,
@@ -55,7 +55,7 @@ test('a flow goes on by SMS, and its page and the timelines say who got what', a
   await button(page, 'Add a step').click();
   await choose(page, 'Unit of Wait before step 2', 'seconds');
   await choose(page, 'Channel of step 2', 'sms');
-  await addCondition(page, 'Step 2', 'not open');
+  await addCondition(page, 'Step 2', 'Did not do Open');
   await expectAccessible(page);
   await screenshots(page, 'sms-step');
   await start(page);
@@ -223,4 +223,33 @@ test('a draft reopens as it was, tells of its rest and its zones, and is tested 
   await client.query('SEND CAMPAIGN news');
   const { rows } = await client.query('SELECT due FROM campaign_plan ORDER BY contact');
   expect(rows.map(([due]) => new Date(due as string).getUTCHours())).toEqual([14, 0, 9]);
+});
+
+test('without the role personal, no page shows an address or a message of a personal channel', slow, async ({ page, receiver }) => {
+  const client = await createBase(
+    'outcomes',
+    ...people('a'),
+    ...channels(receiver),
+    'CREATE EVENT cart',
+    'ALTER ATTRIBUTE phone PERSONAL',
+    "UNSUBSCRIBE CONTACT 'a' FROM mail",
+    'CREATE TRIGGER shown ON EVENT cart WITH (channel = mail)',
+    'CREATE TRIGGER secret ON EVENT cart WITH (channel = mail) THEN AFTER 1d WITH (channel = sms)',
+    "TRACK cart FOR 'a'",
+    "UPSERT CONTACT 'b' SET phone = '+4955501'",
+  );
+  receiver.status = 422;
+  await client.query('CREATE CAMPAIGN texts FOR TRUE WITH (channel = sms)');
+  await client.query('SEND CAMPAIGN texts');
+  await expectSoon(async () => records(await client.query('SHOW CAMPAIGNS'))[0]?.failed, '1');
+  await logInWithNewToken(page, 'outcomes', 'count, read, export, define, ingest ON outcomes');
+  await page.goto('/#/contacts/a?base=outcomes');
+  await expect(region(page, 'Timeline')).toContainText('not sent shown by mail');
+  await expect(region(page, 'Timeline')).not.toContainText('secret');
+  await screenshots(page, 'masked-timeline');
+  await page.goto('/#/campaigns/report/texts?base=outcomes');
+  await expect(page.getByText('Your roles do not allow this.').first()).toBeVisible();
+  await expectNoCode(page);
+  await expect(page.getByRole('main')).not.toContainText('55501');
+  await screenshots(page, 'masked-campaign');
 });

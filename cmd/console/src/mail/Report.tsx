@@ -163,7 +163,7 @@ function Parts({ splits, partName, statementBy, everyMs }: PartsProps) {
                 <strong>
                   <Plain>{partName(split, textOf(row.part)) || '(none)'}</Plain>
                 </strong>
-                {row.verdict && <p className="muted small">Against the hold-out: {verdictOf(row)?.title.toLowerCase()}</p>}
+                {row.verdict && <p className="muted small nowrap">Against the hold-out: {verdictOf(row)?.title.toLowerCase()}</p>}
               </>
             ),
           },
