@@ -20,7 +20,8 @@ import (
 
 const cartPage = "how-to/abandoned-carts.md"
 
-var transitionKey = regexp.MustCompile(`[0-9a-f]{32}`)
+// transitionKey matches a random key, which the table cuts to fit the screen.
+var transitionKey = regexp.MustCompile(`[0-9a-f]{24}…`)
 
 // pageReceiver is the program of the page, running on a free port.
 type pageReceiver struct {
@@ -95,7 +96,7 @@ func TestAbandonedCart(t *testing.T) {
 	w.clear()
 	shown, asOnPage := map[string]string{}, strings.NewReplacer(":7070", ":8080", r.host, "127.0.0.1:8080")
 	note := func(name string) {
-		shown[name] = transitionKey.ReplaceAllString(asOnPage.Replace(w.screen()), "…"+strings.Repeat(" ", 31))
+		shown[name] = transitionKey.ReplaceAllString(asOnPage.Replace(w.screen()), "…"+strings.Repeat(" ", 24))
 		w.clear()
 	}
 	begin := func(line string) {
