@@ -69,6 +69,9 @@ func TestLogin(t *testing.T) {
 	s.Apply(4, &Change{Name: "anna", Revision: 1, Put: &Principal{Password: cheap("another one")}})
 	expect(Credentials{User: "anna", Password: password}, 0, wrong)
 	expect(Credentials{Token: ticket}, 0, wrong)
+	if _, err := a.Login(t.Context(), Credentials{Token: ticket}, "h", time.Now()); !errors.Is(err, errEndedLogin) {
+		t.Errorf("the holder of a ticket is told: %v", err)
+	}
 }
 
 func TestWrongPasswordsAreThrottled(t *testing.T) {

@@ -72,7 +72,12 @@ var (
 
 // ErrWrongCredentials does not say what was wrong, nor whether the user exists.
 var ErrWrongCredentials = diag.New(diag.Unauthenticated, diag.Span{}, "the token, or the user and password, are wrong").
-	WithHint("check them, or ask an administrator whether they were dropped")
+	WithHint("check them, or ask an administrator whether they were dropped").
+	Plainly("this login does not work: it is mistyped, or an administrator has removed the user or the token")
+
+// errEndedLogin is for a ticket, whose holder has typed no password. It does not say whether the user exists either.
+var errEndedLogin = diag.New(diag.Unauthenticated, diag.Span{}, "the login has ended: the user was removed, or has a new password").
+	WithHint("log in again, or ask an administrator")
 
 // Authenticator checks credentials. Its methods are safe for concurrent use.
 type Authenticator struct {
@@ -150,7 +155,7 @@ func (a *Authenticator) byTicket(text string, now time.Time) (Identity, error) {
 	id, digest := Identity{Principal: p, bearer: text}, a.digest("ticket", text)
 	if _, ok := a.recall(digest, verifier, now); !ok {
 		if !t.signedFor(verifier) || p == nil {
-			return id, ErrWrongCredentials
+			return id, errEndedLogin
 		}
 		a.remember(digest, proof{against: verifier, until: now.Add(verifiedFor)})
 	}
