@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/marketing/consent"
+	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -173,6 +174,7 @@ func undoChoices(ctx context.Context, x *execution, stmt *ast.DeleteEvents) erro
 		})
 	}
 	rows, effects := describeUndo(undo)
+	x.told.Undone = &protocol.Undone{Freed: undo.Freed, StillRefused: undo.StillRefused, RefusedAgain: undo.RefusedAgain}
 	if stmt.DryRun {
 		return x.to.Message("dry run: " + phrase.Counted(rows, "choice") + " would be taken back" + effects)
 	}

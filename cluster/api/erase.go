@@ -368,6 +368,7 @@ func (x *execution) unsuppress(ctx context.Context, stmt *ast.Unsuppress) error 
 			}
 		}
 	}
+	x.told.Unsuppressed = lifted
 	// Values that are not suppressed are lifted too. An earlier attempt may have changed the catalog, and failed before it reached the
 	// ledger of the backups.
 	if known != nil {

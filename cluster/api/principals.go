@@ -31,7 +31,8 @@ func (x *execution) createPrincipal(ctx context.Context, stmt *ast.CreatePrincip
 	// The process itself may prepare a folder for a server that will require a login.
 	if stmt.Kind == ast.User && !x.cfg.RequireLogin && x.caller.Client != "" {
 		return diag.New(diag.Invalid, stmt.Name.At, "this server requires no login, so a user could do everything by leaving the password out").
-			WithHint("%s, and create the user then", turningLoginOn)
+			WithHint("%s, and create the user then", turningLoginOn).
+			Plainly("this server requires no login, so a password would protect nothing; whoever runs it must turn logins on first")
 	}
 	p := &auth.Principal{Name: name, Created: now.UnixMilli()}
 	p.Limits, err = p.Limits.With(stmt.Options, now)

@@ -46,6 +46,8 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 		return err
 	}
 	switch {
+	case s.Effects.DryRun && !stmt.Subscribe:
+		return x.dryRunOfUnsubscribe(ctx, stmt, s, sch)
 	case s.Effects.DryRun:
 		return x.dryRunOfSubscribe(s, sch)
 	case stmt.RefusalsOf != nil:

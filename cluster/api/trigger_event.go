@@ -26,6 +26,7 @@ func (x *execution) bindEvents(ch *catalog.TriggerChange, on *bind.StoredEventTr
 	// The trigger writes on its creator's behalf.
 	if !x.policy(sch).Roles.Has(auth.Ingest) {
 		return diag.New(diag.Forbidden, diag.Span{}, "a trigger with the option record writes events, which needs the role ingest").
+			Plainly("to record its messages, a trigger needs somebody with the role ingest to save it").
 			WithHint("leave the option out, or ask an administrator for the role")
 	}
 	record, _ := sch.Event(d.Rules().Record)

@@ -82,6 +82,24 @@ func Defined(replaced, dryRun bool) string {
 type Effects struct {
 	Triggers *Triggers `json:"triggers,omitempty"` // what they get from a change of a segment, or would get
 	Release  *Release  `json:"release,omitempty"`  // of a dry run that changes a trigger
+	Losses   *[]Loss   `json:"losses,omitempty"`   // of a dry run of UNSUBSCRIBE
+	Undone   *Undone   `json:"undone,omitempty"`   // of DELETE FROM channel_choices, or its dry run
+	// Unsuppressed is how many of the values of an UNSUPPRESS were suppressed.
+	Unsuppressed uint64 `json:"unsuppressed,omitempty"`
+}
+
+// Loss says how many of the contacts that a channel reaches it would lose.
+type Loss struct {
+	Channel   string `json:"channel"`
+	Reachable uint64 `json:"reachable"`
+	Lost      uint64 `json:"lost"`
+}
+
+// Undone counts the contacts whose choices are taken back, each once for each channel.
+type Undone struct {
+	Freed        int `json:"freed"` // no refusal stands any more
+	StillRefused int `json:"still_refused"`
+	RefusedAgain int `json:"refused_again"`
 }
 
 // Release is what a change of a trigger would do to the transitions that wait for its guards.

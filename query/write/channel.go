@@ -170,9 +170,12 @@ type BoundSubscription struct {
 
 // Subscription binds UNSUBSCRIBE and SUBSCRIBE.
 func Subscription(s *ast.Subscription, sch *schema.Schema, opt bind.Options) (*BoundSubscription, error) {
-	isForFile := func(o ast.Option) bool { return !s.Subscribe || !IsEffect(o) }
+	isForFile := func(o ast.Option) bool {
+		isDryRunOfList := o.Key.Name == ast.OptionDryRun && len(s.Addresses) > 0
+		return !isDryRunOfList && (!s.Subscribe || !IsEffect(o))
+	}
 	if s.File == nil && (slices.ContainsFunc(s.Options, isForFile) || s.SkipBad) {
-		return nil, diag.New(diag.Invalid, s.Channel.At, "WITH and ON ERROR are for a FILE").WithHint("leave them out; SUBSCRIBE takes dry_run and triggers = false")
+		return nil, diag.New(diag.Invalid, s.Channel.At, "WITH and ON ERROR are for a FILE").WithHint("leave them out; SUBSCRIBE takes dry_run and triggers = false, and UNSUBSCRIBE ADDRESS takes dry_run")
 	}
 	effects, err := EffectsOf(s.Options)
 	if err != nil {
