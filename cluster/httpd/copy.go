@@ -34,8 +34,10 @@ func init() {
 	parameters["statement"] = "COPY … FROM, with the name of the file that is the body."
 	parameters["sample"] = "true: answer the file's columns and first rows, and run nothing."
 	parameters["rejections"] = "all: the answer has lines with all rejected rows."
+	parameters["sum"] = "A property of events, which a dry run adds up over the rows that fit."
+	parameters["sum_per"] = "With sum, another property: of a contact's rows that share its value, only one counts."
 	register(route{pattern: "POST /v1/bases/{base}/copy", name: "copyFile", summary: "Run COPY … FROM with the body as its file", handle: (*server).copyFile,
-		params: []string{"statement", "sample", "rejections", paramPrefix}, body: content{"application/octet-stream": nil}, answer: content{"application/x-ndjson": copyLine{}}})
+		params: []string{"statement", "sample", "rejections", "sum", "sum_per", paramPrefix}, body: content{"application/octet-stream": nil}, answer: content{"application/x-ndjson": copyLine{}}})
 }
 
 // copyLine is a line of the answer. The last one has a result, and an error if one ended the COPY.
@@ -141,6 +143,7 @@ func (s *server) runCopy(w http.ResponseWriter, r *http.Request, file *load.Uplo
 	if r.URL.Query().Get("rejections") == "all" {
 		file.OnRejected = lines.reject
 	}
+	file.Summed = load.Summed{Property: r.URL.Query().Get("sum"), Per: r.URL.Query().Get("sum_per")}
 	var result protocol.Copied
 	var err error
 	if r.URL.Query().Get("sample") == "true" {
@@ -151,6 +154,7 @@ func (s *server) runCopy(w http.ResponseWriter, r *http.Request, file *load.Uplo
 	last := copyLine{Result: &result}
 	if err != nil {
 		last.Error = new(copyProblem(err))
+		last.Error.Question = plain.Question(last.Error.Question)
 		outcomeOf(w).failure = last.Error.failure()
 	}
 	for i := range result.Choices {

@@ -306,3 +306,17 @@ func TestUploadTellsRejectionsAndNotesAsData(t *testing.T) {
 		t.Errorf("the answer has %q; want %q", got.String(), want)
 	}
 }
+
+func TestUploadSumsAProperty(t *testing.T) {
+	t.Parallel()
+	d := openFrontend(t)
+	const file = "contact,time,no,total,note\na,2026-01-01,1,10.10,x\nb,2026-01-01,1,0.25,y\na,2026-01-01,1,10.10,z\na,2026-01-02,2,,x\n" +
+		"a,2026-01-02,2,-3,y\na,2026-01-03,,1,x\na,2026-01-04,,1,x\na,never,3,500,x\n"
+	statement := url.QueryEscape("COPY buy FROM 'a.csv' WITH (dry_run) ON ERROR SKIP")
+	for asked, want := range map[string]string{"sum=total": "19.45", "sum=total&sum_per=no": "9.35", "sum=no": "7", "sum=note": "", "sum=other": ""} {
+		last := d.send("POST", "/v1/bases/shop/copy?statement="+statement+"&"+asked, strings.NewReader(file)).lastLine(t)
+		if last.Error != nil || last.Result.Sum != want {
+			t.Errorf("%s gives %q, %v; want %q", asked, last.Result.Sum, last.Error, want)
+		}
+	}
+}

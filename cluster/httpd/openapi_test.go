@@ -92,7 +92,7 @@ func TestSchemasKeepTheirNames(t *testing.T) {
 		NamedType NodeGroupStatus NodeNodeStatus NodeOperation NodeReplicaStatus NodeStatus OpenLoadRequest PlainError Problem
 		ProblemDetails SchemaForm SchemaInWords SchemaType SchemaWords StoreBackupRequest StoreBackupResult Table ThingsListResult
 		Taken ApiWhoami ApiBaseRoles Ticket CheckRequest CopyLine ProtocolCopyChoice ProtocolCopyProgress ProtocolCopied ProtocolCompared ProtocolCopiedColumn ProtocolRejection ProtocolRejectedRows ProtocolRemark
-		DiagAdvice DiagAnswer DiagQuestion PlainWords Warning WriteField IntakeRunning LoadEnded ProtocolEffects ProtocolRelease ProtocolTriggered ProtocolCutLink ProtocolStopAnswer ForgottenStore LogLevel
+		ConsentAnswerStore ProtocolLoss ProtocolUndone DiagAdvice DiagAnswer DiagQuestion PlainWords Warning WriteField IntakeRunning LoadEnded ProtocolEffects ProtocolRelease ProtocolTriggered ProtocolCutLink ProtocolStopAnswer ForgottenStore LogLevel
 		ProtocolSuppressionQuestion ProtocolSuppressionAnswer ProtocolSuppressedRow SplitScript ScriptStatement EnglishPhrase RestoreRequest RestoreResult`
 	schemas := openAPIDocument("test")["components"].(object)["schemas"].(components)
 	names := strings.Fields(released)

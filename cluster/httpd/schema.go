@@ -1,6 +1,10 @@
 package httpd
 
 import (
+	"regexp"
+	"slices"
+
+	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -22,6 +26,8 @@ type schemaInWords struct {
 	TimeZone    string      `json:"timezone"`
 	Mode        string      `json:"mode"`
 	WidenToText bool        `json:"widen_to_text"`
+	// ConsentStores has an entry for each channel whose consent is certain values of one attribute.
+	ConsentStores []consent.AnswerStore `json:"consent_stores,omitempty"`
 	// Addresses has, on request, the attributes into which sources write the fields email and phone, if they have other names.
 	Addresses map[string]string `json:"addresses,omitempty"`
 }
@@ -45,6 +51,8 @@ type namedType struct {
 	Type     string `json:"type"`
 	Personal bool   `json:"personal,omitempty"`
 	Inferred bool   `json:"inferred,omitempty"`
+	// Address marks a stored TEXT attribute at which contacts are reached.
+	Address bool `json:"address,omitempty"`
 	// Computed marks a named value, which cannot be written.
 	Computed   bool   `json:"computed,omitempty"`
 	Expression string `json:"expression,omitempty"` // of a named value, unless a mask hides it
@@ -73,11 +81,19 @@ type condition struct {
 	Labels      []string `json:"labels,omitempty"`
 }
 
-func described(sch *schema.Schema) describedSchema {
+func described(whole *schema.Schema) describedSchema {
+	sch := lean(whole)
 	d := schemaInWords{Attributes: []namedType{}, EventTypes: []fieldsOf{}, ObjectTypes: []fieldsOf{}, Conditions: []condition{}}
 	d.TimeZone, d.Mode, d.WidenToText = sch.Options.TimeZone, sch.Options.Mode.String(), !sch.Options.KeepKinds
 	for _, a := range sch.Attrs {
-		d.Attributes = append(d.Attributes, namedType{Name: a.Name, Type: a.Type.String(), Personal: a.Personal, Inferred: a.Inferred, DisplayName: a.DisplayName})
+		d.Attributes = append(d.Attributes, namedType{
+			Name: a.Name, Type: a.Type.String(), Personal: a.Personal, Inferred: a.Inferred, Address: isAddress(&a, sch), DisplayName: a.DisplayName,
+		})
+	}
+	for i := range whole.Channels {
+		if store, exists := consent.AnswerStoreOf(&whole.Channels[i], whole); exists {
+			d.ConsentStores = append(d.ConsentStores, store)
+		}
 	}
 	for i, a := range bind.ValueAttributes(sch) {
 		d.Attributes = append(d.Attributes, namedType{
@@ -106,6 +122,19 @@ func described(sch *schema.Schema) describedSchema {
 		d.addTable(&sch.Tables[i])
 	}
 	return describedSchema{sch, d}
+}
+
+var addressName = regexp.MustCompile(`(?i)(mail|phone|mobile)[ _-]?(address|adresse|number|no)?$`)
+
+// isAddress says whether a channel reads its addresses from an attribute, or the attribute is called like one that no channel reads yet.
+func isAddress(a *schema.Attribute, sch *schema.Schema) bool {
+	reads := func(ch schema.Segment) bool {
+		if computed, isComputed := sch.Value(ch.Address); isComputed {
+			return slices.Equal(computed.Attrs, []schema.AttrID{a.ID})
+		}
+		return ch.Address == a.Name
+	}
+	return a.Type.Kind == schema.KindText && (slices.ContainsFunc(sch.Channels, reads) || addressName.MatchString(a.Name))
 }
 
 func (d *schemaInWords) addTable(t *schema.Table) {

@@ -177,7 +177,7 @@ func (s *server) schema(w http.ResponseWriter, r *http.Request) {
 		fail(w, err)
 		return
 	}
-	answer := described(lean(sch))
+	answer := described(sch)
 	withAddresses, err := switchParam(r, addressesParam)
 	if withAddresses {
 		answer.Addresses, err = s.session(r).AddressAttributes(r.Context(), sch.Name)

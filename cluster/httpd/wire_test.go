@@ -99,7 +99,7 @@ func TestSchemaInWords(t *testing.T) {
 		t.Fatal(err)
 	}
 	for key, want := range map[string]string{
-		"attributes":         `[{"name":"email","type":"TEXT","personal":true}]`,
+		"attributes":         `[{"name":"email","type":"TEXT","personal":true,"address":true}]`,
 		"event_types":        `[{"name":"sale","properties":[{"name":"amount","type":"DECIMAL(2)"},{"name":"order_no","type":"TEXT"}],"id":"order_no","keep_days":400}]`,
 		"object_types":       `[{"name":"pet","properties":[{"name":"id","type":"TEXT"},{"name":"born","type":"DATE"}]}]`,
 		"segment_conditions": `[{"name":"s","condition":"DID sale"}]`,

@@ -31,6 +31,8 @@ type Copied struct {
 	Choices  []CopyChoice   `json:"choices,omitempty"`
 	// HeaderLine is the line with the names of the columns, if that was sought below a heading.
 	HeaderLine int `json:"header_line,omitempty"`
+	// Sum is that of the property which a dry run was asked to add up, if it has numbers.
+	Sum string `json:"sum,omitempty"`
 }
 
 // Remark is a note without its advice on what to write into the statement.

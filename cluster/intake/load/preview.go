@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/internal/plain"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/ingest"
@@ -140,6 +141,7 @@ func (l *loader) draftRest(ctx context.Context, b *tabular.Batch, res ingest.Res
 		if err := l.checkBatch(b, &res); err != nil {
 			return err
 		}
+		l.report.sum.add(l.mapping.rows.Plan(), &res)
 		counts := block{source: int64(b.Source)}
 		_, err := l.stage(ctx, b, &res, &counts)
 		if err != nil {
@@ -215,7 +217,7 @@ func sampled(columns []previewColumn, rows int) (out []protocol.CopiedColumn) {
 		for row := range values {
 			values[row] = c.value(row)
 		}
-		out = append(out, protocol.CopiedColumn{Name: c.name, Type: c.typ, From: c.from, New: c.isNew, Note: c.note, Values: values})
+		out = append(out, protocol.CopiedColumn{Name: c.name, Type: c.typ, From: c.from, New: c.isNew, Note: plain.Message(c.note), Values: values})
 	}
 	return out
 }

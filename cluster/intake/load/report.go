@@ -33,6 +33,7 @@ type Report struct {
 	took     []time.Duration  // the commit latency of each request
 
 	triggers *protocol.Triggers
+	sum      *sum // nil unless an upload has asked for one
 	// suppressed is how many of the rejected rows of a dry run would not stop the load.
 	suppressed int64
 

@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/internal/plain"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/engine/scalar"
@@ -40,6 +41,7 @@ type Upload struct {
 
 	// OnRejected, if not nil, gets all rows that Copy rejects, a block's at a time.
 	OnRejected func([]protocol.Rejection)
+	Summed     Summed
 }
 
 // CheckUpload refuses a COPY that a server must not run, because it would read or write a file there.
@@ -77,6 +79,9 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 	if u.OnRejected != nil {
 		r.onRejected = func(rows []tabular.RowError) { u.OnRejected(listed(rows)) }
 	}
+	if u.Summed.Property != "" {
+		r.sum = &sum{Summed: u.Summed, counted: map[uint64]struct{}{}}
+	}
 	in := u.input(cfg.Stmt, limits)
 	err := copyInput(ctx, cfg, in, r)
 	if r.before > 0 {
@@ -86,6 +91,7 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 		FileColumns: r.fileColumns, Columns: r.columns, Stored: r.stored, Created: r.written.Created, Rejected: r.rejected(), Filtered: r.filtered,
 		Notes: slices.Concat(r.outcomes(), r.lines(), r.foreseen), Rejections: listed(r.rejections), Triggers: cmp.Or(r.triggers, r.wouldGet),
 		Lifted: r.written.Lifted + r.wouldLift, Remarks: r.remarks(), Choices: slices.Concat(in.choicesOfFailure(err), r.choices()),
+		Sum: r.sum.text(),
 	}
 	for _, n := range r.notices() {
 		out.HeaderLine = cmp.Or(out.HeaderLine, n.HeaderLine)
@@ -105,7 +111,7 @@ func (u *Upload) Copy(ctx context.Context, cfg Config, limits tabular.Options) (
 		}
 		out.Reasons = append(out.Reasons, protocol.RejectedRows{
 			Reason: reason, Rows: r.reasons[reason], Examples: listed(r.examples[reason]), NoContact: ingest.FoundNoContact(reason),
-			SeveralContacts: ingest.FoundSeveralContacts(reason), Question: question,
+			SeveralContacts: ingest.FoundSeveralContacts(reason), Question: plain.Question(question),
 		})
 	}
 	return out, err
@@ -119,10 +125,13 @@ func listed(rows []tabular.RowError) (out []protocol.Rejection) {
 	for _, bad := range rows {
 		row := protocol.Rejection{Line: bad.Line, Column: bad.Column, Reason: bad.Reason}
 		if c := bad.Cause; c != nil {
-			row.Code, row.Value, row.Problem = string(c.Code), c.Value, c.Problem
+			row.Code, row.Value, row.Problem = string(c.Code), c.Value, plain.Message(c.Problem)
 			if c.Type.Storable() {
 				row.Type = c.Type.String()
 			}
+		}
+		if words := plain.Message(bad.Reason); row.Problem == "" && words != bad.Reason {
+			row.Problem = words
 		}
 		out = append(out, row)
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/internal/plain"
 	"github.com/musterdb/muster/cluster/protocol"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/query/ast"
@@ -18,7 +19,7 @@ func (r *Report) remarks() (remarks []protocol.Remark) {
 	ofTriggers := r.wouldGet.Lines(true)
 	foreseen := slices.DeleteFunc(slices.Clone(r.foreseen), func(line string) bool { return slices.Contains(ofTriggers, line) })
 	for _, n := range slices.Concat(tabular.NoticesOf(r.otherOutcomes()...), r.notices(), tabular.NoticesOf(foreseen...)) {
-		remarks = append(remarks, protocol.Remark{Code: string(n.Code), Text: n.Text, Choices: choicesAbout(n.String(), n.Choices)})
+		remarks = append(remarks, protocol.Remark{Code: string(n.Code), Text: plain.Message(n.Text), Choices: choicesAbout(n.String(), n.Choices)})
 	}
 	return remarks
 }

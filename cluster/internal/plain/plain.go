@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
 )
 
@@ -38,6 +39,19 @@ func Message(message string) string {
 	clauses := clausesOf(line)
 	kept := append([]string{inWords(withoutCodeAtEnd(clauses[0]))}, withoutCode(clauses[1:])...)
 	return strings.Join(kept, "; ") + message[len(line):]
+}
+
+// Question returns a copy whose meanings have no code, or nil for nil.
+func Question(q *diag.Question) *diag.Question {
+	if q == nil {
+		return nil
+	}
+	copied := *q
+	copied.Answers = slices.Clone(q.Answers)
+	for i := range copied.Answers {
+		copied.Answers[i].Meaning = inWords(q.Answers[i].Meaning)
+	}
+	return &copied
 }
 
 // quoted matches a name or a value, which is the user's own and never code. An apostrophe in or after a word opens none.
@@ -94,7 +108,7 @@ func HasCode(text string) bool {
 
 // inWords writes the types, keywords and options of a clause as ordinary words.
 func inWords(clause string) string {
-	return word.ReplaceAllStringFunc(clause, func(w string) string {
+	return word.ReplaceAllStringFunc(articles.Replace(clause), func(w string) string {
 		switch {
 		case termOf(w) != "":
 			return termOf(w)
@@ -106,6 +120,8 @@ func inWords(clause string) string {
 		return w
 	})
 }
+
+var articles = strings.NewReplacer("an INT", "a INT") // which becomes a whole number
 
 var typeWithScale = regexp.MustCompile(`DECIMAL\((\d+)\)`)
 

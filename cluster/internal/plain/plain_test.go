@@ -17,6 +17,7 @@ func TestOf(t *testing.T) {
 		{message: "CREATE TRIGGER needs the role define", wantMessage: "create trigger needs the role define"},
 		{message: "record_holdout needs a hold-out", wantMessage: "“record holdout” needs a hold-out"},
 		{message: `"INT; DROP" of SKU is no DECIMAL(2)`, hint: "make it TEXT", wantMessage: `"INT; DROP" of SKU is no number with 2 decimals`, wantHint: "make it text"},
+		{message: "age is an INT", wantMessage: "age is a whole number"},
 		{message: "a row differs; add key = (a)\n  line 2: note = DROP; x", wantMessage: "a row differs\n  line 2: note = DROP; x"},
 		{message: "this statement joins them", hint: "ask a colleague", given: "they are apart", wantMessage: "they are apart"},
 	} {
