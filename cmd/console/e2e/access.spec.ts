@@ -1,7 +1,8 @@
 import { Client } from '../src/api/client';
 import { quoteName } from '../src/api/quote';
-import { clientOf, dropIfThere, expect, expectAccessible, logInWithNewToken, screenshots, test } from './harness';
+import { clientOf, dropIfThere, expect, expectAccessible, logInWithNewToken, screenshots, settled, test } from './harness';
 import { choose } from './reading';
+import { startServer } from './server';
 
 // The server refuses control characters in it.
 const name = `<img src=x onerror="throw 1">'`;
@@ -43,21 +44,48 @@ test("a token's secret is shown once, has the chosen roles, is audited, and ends
   await expect(token.query('COUNT')).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
 });
 
-test("a user is made with a password that is in no statement's text", { tag: '@slow' }, async ({ page }) => {
+test("a user is made with a password that is in no statement's text, and is told when removed", { tag: '@slow' }, async ({ page }) => {
   const password = "it's a long phrase";
-  await dropIfThere('USER made_by_clicks');
-  await page.goto('/#/access/users?base=demo');
-  await page.getByRole('button', { name: 'New user' }).click();
-  await page.getByRole('textbox', { name: 'Name' }).fill('made_by_clicks');
-  await page.getByLabel('Password').fill('short');
-  await page.getByRole('checkbox', { name: /^read/ }).check();
-  await page.getByRole('button', { name: 'Create' }).click();
-  await expect(page.getByRole('dialog').getByRole('alert')).toContainText('8');
-  await page.getByLabel('Password').fill(password);
-  await expect(page.getByRole('dialog')).not.toContainText('long phrase');
-  await page.getByRole('button', { name: 'Create' }).click();
-  await expect(page.getByRole('row', { name: /^made_by_clicks .*read on demo/ })).toBeVisible();
-  expect((await clientAs(`Basic ${btoa(`made_by_clicks:${password}`)}`).query('SELECT id FROM contacts LIMIT 1')).rows).toHaveLength(1);
+  const server = await startServer(['serve', '--ephemeral', '--login']);
+  try {
+    const token = await server.adminToken();
+    const admin = new Client(
+      (path, init) => fetch(server.url + path, { ...init, headers: { ...init.headers, Authorization: `Bearer ${token}` } }),
+      '',
+    );
+    await admin.query('CREATE BASE shop');
+    const logIn = async () => {
+      await page.getByRole('textbox', { name: 'User' }).fill('ann');
+      await page.getByLabel('Password').fill(password);
+      await page.getByLabel('Password').press('Enter');
+    };
+    await page.goto(`${server.url}/#/access/users?base=shop`);
+    await page.getByRole('button', { name: 'Use a token' }).click();
+    await page.getByLabel('Token').fill(token);
+    await page.getByLabel('Token').press('Enter');
+    await page.getByRole('button', { name: 'New user' }).click();
+    await page.getByRole('textbox', { name: 'Name' }).fill('ann');
+    await page.getByLabel('Password').fill('short');
+    await page.getByRole('checkbox', { name: /^read/ }).check();
+    await page.getByRole('button', { name: 'Create' }).click();
+    await expect(page.getByRole('dialog').getByRole('alert')).toContainText('8');
+    await page.getByLabel('Password').fill(password);
+    await expect(page.getByRole('dialog')).not.toContainText('long phrase');
+    await page.getByRole('button', { name: 'Create' }).click();
+    await expect(page.getByRole('row', { name: /^ann .*read on shop/ })).toBeVisible();
+
+    await page.getByRole('button', { name: 'Log out' }).click();
+    await logIn();
+    await expect(page.getByRole('link', { name: 'Contacts', exact: true })).toBeVisible();
+    await settled(page);
+    await admin.query('DROP USER ann');
+    await page.getByRole('link', { name: 'Contacts', exact: true }).dispatchEvent('click');
+    await expect(page.getByRole('dialog')).toContainText('the user was removed');
+    await logIn();
+    await expect(page.getByRole('dialog').getByRole('alert')).toContainText('an administrator has removed the user');
+  } finally {
+    await server.stop();
+  }
 });
 
 test('a token that only counts gets nothing of contacts, triggers, cluster and access', async ({ page }) => {

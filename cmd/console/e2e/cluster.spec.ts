@@ -1,11 +1,12 @@
 import type { Schemas } from '../src/api/types';
 import { quoteName } from '../src/api/quote';
-import { clientOf, createBase, expect, expectAccessible, hostile, logInWithNewToken, screenshots, test } from './harness';
+import { clientOf, createBase, expect, expectAccessible, hostile, logInWithNewToken, screenshots, showCode, test } from './harness';
 import { cellsOf, hostileName, hostileShown } from './reading';
 
 test('the cluster has its nodes, groups and memory, and a running statement can be ended', async ({ page }) => {
   const client = await createBase('running', `CREATE LIVE SEGMENT ${quoteName(hostileName)} AS TRUE`);
   const watch = await client.stream(`WATCH SEGMENT ${quoteName(hostileName)}`, 'ndjson');
+  await showCode(page);
   await page.goto('/#/cluster?base=running');
   const groups = (await client.query('SHOW GROUPS')).rows.map(([group, leader]) => [group, leader]);
   await expect.poll(async () => (await cellsOf(page, 'Groups')).map(([group, leader]) => [group, leader])).toEqual(groups);

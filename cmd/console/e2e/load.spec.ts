@@ -229,7 +229,7 @@ test('columns are renamed, typed, computed, left out and marked as personal', { 
   const attributes = (await base.schema()).attributes.map(({ name, type, personal }) => `${name} ${type}${personal ? ' PERSONAL' : ''}`);
   expect(attributes.toSorted()).toEqual([
     'email TEXT PERSONAL',
-    'first TEXT',
+    'first TEXT PERSONAL', // a personal attribute is made of it
     'kids INT',
     'name TEXT PERSONAL',
     'notes TEXT',

@@ -7,4 +7,5 @@ export * from './error';
 export * from './exact';
 export * from './hooks';
 export * from './quote';
+export * from './steps';
 export type * from './types';

@@ -45,7 +45,7 @@ function Session({ base, last, onKnown }: { base: string; last?: Whoami; onKnown
         <Frame key={who.name} who={who} base={base} renewing={pending} />
         {needsLogin && (
           <Dialog title="Log in again" onClose={() => undefined}>
-            <Notice tone="warning">{sentence(refusal.message)}</Notice>
+            <Notice tone="warning">{sentence((refusal.problem.plain ?? refusal).message)}</Notice>
             <LoginForm />
           </Dialog>
         )}

@@ -1,7 +1,7 @@
 // Where a channel reads its consent, so that an answer such as "these have agreed" can be stored there.
 import { quoteName, type Schema } from '../api';
 import type { Channel } from './channels';
-import { namePattern, outline, splitBy, unquote } from './text';
+import { unquote } from './text';
 
 /** An attribute with consent, and the literals that it takes for the two answers. */
 export interface ConsentStore {
@@ -15,24 +15,10 @@ const storeNamed = (attribute: string): ConsentStore => ({ attribute, yes: 'TRUE
 /** Takes the answers of loads as long as no channel reads an attribute. */
 export const firstStore = storeNamed('agreed_to_mail');
 
-/** What a no is stored as. A channel takes any value for one that fails its consent, unless it means that nobody was asked. */
-const noOfType: Record<string, string> = { BOOL: 'FALSE', INT: '0', TEXT: "'unsubscribed'" };
-
-const literalOfYes = String.raw`TRUE|[1-9]\d*|(?:'[^']*')+`;
-const comparison = new RegExp(
-  `^(${namePattern})(?: (?:=|IS NOT DISTINCT FROM) (${literalOfYes})| IN \\((${literalOfYes})(?:, .*)?\\))?$`,
-  'su',
-);
-
 /** Returns undefined unless the consent holds just for certain values of one stored attribute. */
-export function storeOf({ consent }: Channel, schema: Schema): ConsentStore | undefined {
-  const bare = /^#+$/.test(outline(consent)) && consent.startsWith('(') ? consent.slice(1, -1) : consent;
-  const tests = splitBy(bare, outline(bare), ' OR ').map((term) => (outline(term).includes(' AND ') ? null : comparison.exec(term)));
-  const [, name = '', equal, listed] = tests[0] ?? [];
-  const stored = schema.attributes.find((attribute) => attribute.name === unquote(name) && !attribute.computed);
-  const no = noOfType[stored?.type ?? ''];
-  if (!stored || no === undefined || tests.some((test) => test?.[1] !== name)) return undefined;
-  return { attribute: stored.name, yes: equal ?? listed ?? 'TRUE', no };
+export function storeOf({ name }: Channel, schema: Schema): ConsentStore | undefined {
+  const store = schema.consent_stores?.find(({ channel }) => channel === name);
+  return store && { attribute: store.attribute, yes: store.yes, no: store.no };
 }
 
 export const needsNoConsent = ({ consent }: Channel): boolean => consent === 'TRUE';

@@ -1,11 +1,27 @@
 import { useState } from 'react';
 import { quoteName, records, textOf, useQuery, useZone, type Row } from '../../api';
-import { Badge, Button, Card, Empty, Loaded, Plain, Table, Value, formatCount, visibleLines, type TableColumn } from '../../ui';
+import {
+  Badge,
+  Button,
+  Card,
+  Empty,
+  Loaded,
+  Plain,
+  Table,
+  Value,
+  formatCount,
+  useShowCode,
+  visibleLines,
+  type TableColumn,
+} from '../../ui';
 
 const firstEntries = 100;
 const maxEntries = 10_000;
 
+const actionInWords = (action: string) => action.charAt(0).toUpperCase() + action.slice(1).toLowerCase();
+
 function What({ row }: { row: Row }) {
+  const action = textOf(row.action);
   const amounts = [
     Number(row.requests) > 1 && formatCount(textOf(row.requests), 'request'),
     Number(row.rows) > 0 && `${formatCount(textOf(row.rows), 'row')} read`,
@@ -13,14 +29,18 @@ function What({ row }: { row: Row }) {
   ];
   return (
     <>
-      <code className="wrap">{visibleLines(textOf(row.statement) || textOf(row.action))}</code>
+      {useShowCode() ? (
+        <code className="wrap">{visibleLines(textOf(row.statement) || action)}</code>
+      ) : (
+        <Plain>{actionInWords(action)}</Plain>
+      )}
       <div className="muted small">{amounts.filter(Boolean).join(' · ')}</div>
     </>
   );
 }
 
 export function Audit() {
-  const zone = useZone();
+  const [zone, showsCode] = [useZone(), useShowCode()];
   const [who, setWho] = useState<string>();
   const [limit, setLimit] = useState(firstEntries);
   const statement = `SHOW AUDIT${who === undefined ? '' : ` OF ${quoteName(who)}`} LIMIT ${limit}`;
@@ -71,6 +91,7 @@ export function Audit() {
             ) : (
               <Table label="Audit log" columns={columns} rows={records(answer)} />
             )}
+            {!showsCode && <p className="muted small">Turn on “Show code” to see each request in full.</p>}
             {answer.rows.length === limit && limit < maxEntries && (
               <div className="row">
                 <Button onPress={() => setLimit(limit * 10)}>Load older entries</Button>

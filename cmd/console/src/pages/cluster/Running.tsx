@@ -1,17 +1,33 @@
 import { useState } from 'react';
 import { Exact, records, textOf, useAccess, useQuery, type Row } from '../../api';
-import { Button, Card, Loaded, Notice, Plain, Table, Value, formatDuration, sentence, visibleLines, type TableColumn } from '../../ui';
+import {
+  Button,
+  Card,
+  Loaded,
+  Notice,
+  Plain,
+  Table,
+  Value,
+  formatDuration,
+  sentence,
+  useShowCode,
+  visibleLines,
+  type TableColumn,
+} from '../../ui';
 import { Confirm } from '../../ui/Confirm';
 
 const statement = 'SHOW QUERIES';
 
+const textOfStatement = (row: Row) => <code className="wrap">{visibleLines(textOf(row.statement))}</code>;
+
 export function Running() {
+  const showsCode = useShowCode();
   const running = useQuery(statement, { everyMs: 2000 });
   const seesAll = useAccess().canEverywhere('admin');
   const [ending, setEnding] = useState<Row>();
   const [message, setMessage] = useState<string>();
   const columns: TableColumn<Row>[] = [
-    { title: 'Statement', cell: (row) => <code className="wrap">{visibleLines(textOf(row.statement))}</code> },
+    ...(showsCode ? [{ title: 'Statement', cell: textOfStatement }] : []),
     { title: 'Base', cell: (row) => <Value cell={row.base} type="TEXT" /> },
     { title: 'From', cell: ({ who, client, node }) => <Plain>{[who, client, node].filter(Boolean).map(textOf).join(' · ')}</Plain> },
     { title: 'For', numeric: true, cell: (row) => formatDuration(`${textOf(row.seconds)}s`) },
@@ -39,6 +55,7 @@ export function Running() {
           )
         }
       </Loaded>
+      {!showsCode && !!running.data?.rows.length && <p className="muted small">Turn on “Show code” to see what they are.</p>}
       {ending && (
         <Confirm
           title="End this statement?"
@@ -48,7 +65,7 @@ export function Running() {
           onDone={setMessage}
           onClose={() => setEnding(undefined)}
         >
-          <code className="wrap">{visibleLines(textOf(ending.statement))}</code>
+          {showsCode && textOfStatement(ending)}
           <p>Whoever sent it gets an error. What it has changed so far stays.</p>
         </Confirm>
       )}

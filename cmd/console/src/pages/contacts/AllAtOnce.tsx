@@ -1,6 +1,6 @@
 // Unsubscribes or deletes all who meet a condition. A deletion reaches exactly the contacts that were counted for its question.
 import { useState } from 'react';
-import { RequestError, asRequestError, textOf, useAccess, useAction, useClient, useQuery, useRefresh, useRemote } from '../../api';
+import { RequestError, stoppedAfter, textOf, useAccess, useAction, useClient, useQuery, useRefresh, useRemote } from '../../api';
 import type { Client, Remote } from '../../api';
 import { countOf } from '../../builder/counting';
 import { useTriggers } from '../../mail/triggers';
@@ -47,10 +47,7 @@ async function deleteContacts(client: Client, ids: string[]): Promise<void> {
     try {
       await client.query('DELETE FROM contacts WHERE id IN $ids', { params: { ids: ids.slice(from, from + idsInStatement) } });
     } catch (thrown) {
-      const { problem } = asRequestError(thrown);
-      const done = `${formatNumber(from)} of the ${formatCount(ids.length, 'contact')} are deleted, and then it stopped`;
-      const afterDone = <T extends { message: string }>(said: T): T => ({ ...said, message: `${done}: ${said.message}` });
-      throw from === 0 ? thrown : new RequestError({ ...afterDone(problem), plain: problem.plain && afterDone(problem.plain) });
+      throw from === 0 ? thrown : stoppedAfter(`${formatNumber(from)} of the ${formatCount(ids.length, 'contact')} are deleted`, thrown);
     }
   }
 }

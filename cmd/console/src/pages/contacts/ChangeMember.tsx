@@ -1,5 +1,5 @@
 import { useState, type ReactNode } from 'react';
-import { numberOf, quoteName, useAccess, useAction, useClient, useRefresh, useRemote, type Client } from '../../api';
+import { numberOf, quoteName, stoppedAfter, useAccess, useAction, useClient, useRefresh, useRemote, type Client } from '../../api';
 import type { Member } from '../../builder/panels/MemberTable';
 import { FormDialog, Loaded, Plain, formatCount, formatNumber } from '../../ui';
 import { Sendings, maySend, type SendChoice, type Sending } from '../../ui/Sendings';
@@ -63,8 +63,18 @@ export function MembershipDialog({ list, title, verb, ids, onClose, children }: 
   const moved = !known ? 0 : verb === 'ADD' ? ids.length - known.members : known.members;
   const action = useAction(async () => {
     const options = choice === 'silent' ? ' WITH (triggers = false)' : '';
-    for (const part of inParts(ids)) await client.query(statement + options, { params: { ids: part } });
-    refresh();
+    let done = 0;
+    try {
+      for (const part of inParts(ids)) {
+        await client.query(statement + options, { params: { ids: part } });
+        done += part.length;
+      }
+    } catch (thrown) {
+      const state = verb === 'ADD' ? 'on the list' : 'off the list';
+      throw done === 0 ? thrown : stoppedAfter(`${formatNumber(done)} of the ${formatCount(ids.length, 'contact')} are ${state}`, thrown);
+    } finally {
+      refresh();
+    }
     onClose();
   });
   return (

@@ -1,8 +1,9 @@
 import { useState } from 'react';
-import { quoteName, quoteText, records, textOf, useAccess, useAction, useQuery, useSchema, useZone, type Row } from '../../api';
+import { quoteName, quoteText, records, textOf, useAccess, useAction, useQuery, useRemote, useSchema, useZone, type Row } from '../../api';
 import { ContactLink } from '../../builder/panels/MemberTable';
+import { loadChannels } from '../../mail/channels';
 import { Button, Dialog, FormDialog, Loaded, Notice, Plain, Select, Table, TextField, href, useNames, type TableColumn } from '../../ui';
-import { isAddress, type Attribute } from './find';
+import type { Attribute } from './find';
 import { OtherCapitals } from './OtherCapitals';
 import { faultOf, isEditable, typedOf, wordsOf, writtenOf } from './values';
 import { ConfirmWrite } from './Write';
@@ -53,6 +54,25 @@ function useStoredContact(id: string | undefined, attributes: Attribute[]) {
   return { ...answer, row: answer.data && records(answer.data)[0] };
 }
 
+/** It has the form of the ids that the server generates, so a file can later give the contact a customer number. */
+const generatedId = (): string =>
+  `a${Array.from(crypto.getRandomValues(new Uint8Array(12)), (byte) => byte.toString(16).padStart(2, '0')).join('')}`;
+
+function IdField({ isAddress, value, onChange }: { isAddress: boolean; value: string; onChange: (typed: string) => void }) {
+  const advice = value.includes('@')
+    ? 'Everybody who may look at contacts sees IDs. Leave it empty, and enter the address below.'
+    : 'A customer number, if they have one. Otherwise an ID is generated.';
+  return (
+    <TextField
+      label="ID"
+      description={isAddress ? 'The address: a channel sends to the ID.' : advice}
+      autoFocus
+      value={value}
+      onChange={onChange}
+    />
+  );
+}
+
 interface Props {
   /** Without it the contact is a new one. */
   id?: string;
@@ -68,6 +88,9 @@ export function EditContact({ id, onClose, onSaved }: Props) {
   const stored = useStoredContact(id, attributes);
   const mayDefine = useAccess().can('define');
   const [newId, setNewId] = useState('');
+  const [spareId] = useState(generatedId);
+  const channels = useRemote(id === undefined ? 'channels' : null, loadChannels);
+  const isIdAddress = channels.data?.some(({ address }) => address === 'id') ?? false;
   const [search, setSearch] = useState('');
   const [edits, setEdits] = useState<Edits>(new Map());
   const [isReviewed, setReviewed] = useState(false);
@@ -78,16 +101,22 @@ export function EditContact({ id, onClose, onSaved }: Props) {
   const changed = attributes.filter((attribute) => typed(attribute) !== before(attribute));
   if (isReviewed) {
     const changes = new Map(changed.map((attribute) => [attribute.name, typed(attribute)]));
-    return <Review id={id ?? newId.trim()} isNew={id === undefined} edits={changes} onClose={() => setReviewed(false)} onSaved={onSaved} />;
+    return (
+      <Review
+        id={id ?? (newId.trim() || spareId)}
+        isNew={id === undefined}
+        edits={changes}
+        onClose={() => setReviewed(false)}
+        onSaved={onSaved}
+      />
+    );
   }
 
   const isWrong = changed.some((attribute) => faultOf(typed(attribute), attribute.type));
-  const isEmpty = id === undefined ? newId.trim() === '' : changed.length === 0;
+  const isEmpty = newId.trim() === '' && (changed.length === 0 || isIdAddress || channels.pending);
   const fields = (
     <div className="value-fields">
-      {id === undefined && (
-        <TextField label="ID" description="A customer number, or else the e-mail address." autoFocus value={newId} onChange={setNewId} />
-      )}
+      {id === undefined && <IdField isAddress={isIdAddress} value={newId} onChange={setNewId} />}
       {attributes
         .filter(({ name }) => names.attribute(name).toLowerCase().includes(search.toLowerCase()))
         .map((attribute) => (
@@ -175,7 +204,7 @@ export function Review({
 
 /** Warns of an address that another contact has: mail to it would come twice, and an opt-out would reach only one of the two. */
 function SharedAddresses({ id, edits }: { id: string; edits: Edits }) {
-  const addresses = useEditableAttributes().filter(({ name, type }) => type === 'TEXT' && isAddress(name) && edits.get(name)?.trim());
+  const addresses = useEditableAttributes().filter(({ name, address }) => address && edits.get(name)?.trim());
   const tests = addresses.map(({ name }) => `lower(${quoteName(name)}) = ${quoteText(edits.get(name)?.trim().toLowerCase() ?? '')}`);
   const others = useQuery(
     tests.length > 0 ? `SELECT id FROM contacts WHERE id <> ${quoteText(id)} AND (${tests.join(' OR ')}) LIMIT 1` : null,

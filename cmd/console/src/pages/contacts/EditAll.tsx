@@ -3,7 +3,7 @@ import { RequestError, quoteName, textOf, useAccess, useAction, useClient, useRe
 import { countOf } from '../../builder/counting';
 import { FormDialog, Loaded, Notice, Plain, Select, TextField, formatCount, formatNumber, useNames } from '../../ui';
 import { ValueField, useEditableAttributes } from './Edit';
-import { isAddress, type Attribute } from './find';
+import type { Attribute } from './find';
 import { OtherCapitals } from './OtherCapitals';
 import { faultOf, listChanges, wordsOf, writtenOf, type ListChange } from './values';
 import { ConfirmWrite, type RowWrite } from './Write';
@@ -23,7 +23,7 @@ export function EditAll({ where, isTagging = false, onClose }: { where: string; 
   const names = useNames();
   const most = mostContacts(useAccess().can('export'));
   // One address for many is never meant.
-  const stored = useEditableAttributes().filter(({ name, type }) => !(type === 'TEXT' && isAddress(name)));
+  const stored = useEditableAttributes().filter(({ address }) => !address);
   const isNameFree = !useSchema().data?.attributes.some(({ name }) => name.toLowerCase() === firstTags.name);
   const tags = stored.find(({ name, type }) => type === 'SET' && /^(tags?|labels?)$/i.test(name)) ?? (isNameFree ? firstTags : undefined);
   const attributes = isTagging && tags === firstTags ? [...stored, firstTags] : stored;

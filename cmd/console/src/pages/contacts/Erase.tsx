@@ -3,11 +3,10 @@ import { quoteName, quoteText, useAction, useClient } from '../../api';
 import { Button, Checkbox, Dialog, FormDialog, Plain, Select, TextField, useNames } from '../../ui';
 import { Confirm } from '../../ui/Confirm';
 import { useEditableAttributes } from './Edit';
-import { isAddress } from './find';
 
 /** The attributes by which an erased person is known again, beside the id. */
 function useAddresses(): string[] {
-  return useEditableAttributes().flatMap(({ name, type }) => (type === 'TEXT' && isAddress(name) ? name : []));
+  return useEditableAttributes().flatMap(({ name, address }) => (address ? name : []));
 }
 
 interface Props {
@@ -50,17 +49,18 @@ export function Unsuppress({ onClose }: { onClose: () => void }) {
   const addresses = useAddresses().map((id) => ({ id, label: names.attribute(id) }));
   const [by, setBy] = useState(addresses[0]?.id ?? 'id');
   const [value, setValue] = useState('');
-  const [answer, setAnswer] = useState<string>();
-  const action = useAction(async () =>
-    setAnswer((await client.query(`UNSUPPRESS (${quoteName(by)} = ${quoteText(value.trim())})`)).message),
-  );
+  const [wasBlocked, setWasBlocked] = useState<boolean>();
+  const action = useAction(async () => {
+    const { effects } = await client.query(`UNSUPPRESS (${quoteName(by)} = ${quoteText(value.trim())})`);
+    setWasBlocked(!!effects?.unsuppressed);
+  });
   const title = 'Lift a block';
-  if (answer !== undefined) {
+  if (wasBlocked !== undefined) {
     return (
       <Dialog title={title} onClose={onClose}>
-        <p>{answer.startsWith('0 ') ? 'This was not blocked.' : 'The block is lifted.'}</p>
+        <p>{wasBlocked ? 'The block is lifted.' : 'This was not blocked.'}</p>
         <div className="row end">
-          <Button onPress={() => setAnswer(undefined)}>Lift another</Button>
+          <Button onPress={() => setWasBlocked(undefined)}>Lift another</Button>
           <Button onPress={onClose}>Close</Button>
         </div>
       </Dialog>

@@ -7,7 +7,7 @@ import { Button, Dialog, Empty, Loaded, Notice, Plain, Select, Table } from '../
 import { TextField, contactName, href, navigate, useNames } from '../../ui';
 import { showChannelsOf } from './Consent';
 import { useEditableAttributes } from './Edit';
-import { identifying, isAddress, searchCondition, type Attribute } from './find';
+import { identifying, searchCondition, type Attribute } from './find';
 
 const mostFound = 8;
 const mostDuplicates = 100;
@@ -143,9 +143,7 @@ export function Merge({ id, other, onClose }: { id: string; other: string | unde
 /** Lists the addresses that several contacts have. */
 export function Duplicates({ onClose }: { onClose: () => void }) {
   const names = useNames();
-  const addresses = useEditableAttributes().flatMap(({ name, type }) =>
-    type === 'TEXT' && isAddress(name) ? { id: name, label: names.attribute(name) } : [],
-  );
+  const addresses = useEditableAttributes().flatMap(({ name, address }) => (address ? { id: name, label: names.attribute(name) } : []));
   const [by = addresses[0]?.id, setBy] = useState<string>();
   const address = by && `lower(trim(${quoteName(by)}))`;
   const groups = useQuery(

@@ -7,7 +7,9 @@ const maxWords = 8;
 
 /** The attributes by which people know a contact. */
 export function identifying(attributes: Attribute[]): string[] {
-  const known = attributes.filter(({ name, type, personal }) => type === 'TEXT' && (personal || /mail|name|phone|mobile/i.test(name)));
+  const known = attributes.filter(
+    ({ name, type, personal, address }) => type === 'TEXT' && (personal || address || /mail|name|phone|mobile/i.test(name)),
+  );
   return known.slice(0, maxSearched).map(({ name }) => name);
 }
 
@@ -16,6 +18,3 @@ export function searchCondition(search: string, searched: string[]): string | un
   const has = (word: string) => `(${searched.map((name) => `lower(${quoteName(name)}) CONTAINS ${quoteText(word)}`).join(' OR ')})`;
   return search.toLowerCase().match(/\S+/g)?.slice(0, maxWords).map(has).join(' AND ');
 }
-
-/** Says by its name whether an attribute holds an address at which a contact is reached. */
-export const isAddress = (name: string): boolean => /(mail|phone|mobile)[ _-]?(address|number|no)?$/i.test(name);

@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest';
 import type { Schema } from '../../api';
-import type { Channel } from '../../mail/channels';
-import { storeOf } from '../../mail/consent';
 import { numberGrouping, roundWidth } from './fields/distribution';
 import { expressionOf, kinds, measureOf, type Measure } from './fields/measure';
 import { offersOf } from './load/answers';
@@ -58,19 +56,6 @@ test('an answer about consent is written so that it lifts no opt-out, and takes 
       ],
     }),
   ).toContain("(*, id = nr, a = CASE WHEN lower(trim(a)) IN ('it''s') THEN TRUE WHEN lower(trim(a)) IN ('n') THEN FALSE END)");
-});
-
-test('an answer is stored only for a channel that certain values of one attribute satisfy', () => {
-  const attributes = [
-    { name: 'ok', type: 'BOOL' },
-    { name: 'My state', type: 'TEXT' },
-    { name: 'n', type: 'INT' },
-  ];
-  const yesOf = (consent: string) => storeOf({ consent } as Channel, { ...empty, attributes })?.yes;
-  const plain = ['ok', 'ok IS NOT DISTINCT FROM TRUE', 'n = 1', `("My state" = 'a OR b' OR "My state" = 'c')`, `"My state" IN ('x', 'y')`];
-  expect(plain.map(yesOf)).toEqual(['TRUE', 'TRUE', '1', "'a OR b'", "'x'"]);
-  const others = ['TRUE', '', 'NOT ok', 'n = 0', 'ok OR ok IS NULL', 'ok OR n = 1', 'n IN (1, 2) AND n IN (2)', 'DID purchase'];
-  expect(others.filter(yesOf)).toEqual([]);
 });
 
 test('each computed attribute of the form is read back as it was written', () => {
@@ -138,5 +123,5 @@ test('a user who may not store what the rows are says it for one file', () => {
   const question = { code: 'changed_rows', answers: [{ name: 'corrected', meaning: 'they are corrections', statement }] };
   const label = 'They are corrections';
   expect(offersOf(question, true)).toEqual([{ label, statements: [statement], options: [] }]);
-  expect(offersOf(question, false)).toEqual([{ label, statements: [], options: [{ name: 'rows', value: 'corrected' }] }]);
+  expect(offersOf(question, false)).toEqual([{ label, statements: [], options: [{ name: 'rows', value: 'corrected', label }] }]);
 });

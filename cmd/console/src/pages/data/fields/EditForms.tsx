@@ -1,25 +1,32 @@
 import { useState, type ReactNode } from 'react';
-import { quoteName, quoteText, useAccess, useAction, useClient, useRefresh, type Column } from '../../../api';
+import { inSteps, quoteName, quoteText, useAccess, useAction, useClient, useRefresh, type Column } from '../../../api';
 import { Checkbox, CodeOnly, FormDialog, Plain, Select, Statement, TextField, readable } from '../../../ui';
 import { typeChoices, typeInWords } from '../types';
 import { nameOf } from './measure';
+
+/** A statement, and what holds once it has run. */
+interface Change {
+  statement: string;
+  done: string;
+}
 
 interface ChangesProps {
   title: ReactNode;
   submitLabel?: string;
   /** They are run one after the other. Without any there is nothing to save. */
-  statements: string[];
+  changes: Change[];
   onSaved?: () => void;
   onClose: () => void;
   children: ReactNode;
 }
 
-function ChangesDialog({ statements, submitLabel = 'Save', onSaved, children, ...dialog }: ChangesProps) {
+function ChangesDialog({ changes, submitLabel = 'Save', onSaved, children, ...dialog }: ChangesProps) {
   const client = useClient();
   const refresh = useRefresh();
+  const statements = changes.map(({ statement }) => statement);
   const save = useAction(async () => {
     try {
-      for (const statement of statements) await client.query(statement);
+      await inSteps(changes.map(({ statement, done }) => ({ run: () => client.query(statement), done })));
     } finally {
       refresh();
     }
@@ -51,7 +58,8 @@ function useDisplayName(subject: string, { name, display_name = '' }: Named) {
     />
   );
   const isChanged = typed.trim() !== stored.trim();
-  return { form, statements: isChanged ? [`ALTER ${subject} WITH (display_name = ${quoteText(typed.trim())})`] : [] };
+  const statement = `ALTER ${subject} WITH (display_name = ${quoteText(typed.trim())})`;
+  return { form, changes: isChanged ? [{ statement, done: 'the display name is changed' }] : [] };
 }
 
 const personalMeans = 'Personal: hidden from everybody who may not see personal data';
@@ -73,13 +81,16 @@ export function FieldForm({ subject, field, isAttribute, onClose }: FieldFormPro
   const [isPersonal, setPersonal] = useState(personal);
   const mayRetype = access.can('read') && !computed && field.type !== 'KEY' && (!personal || access.can('personal'));
   // The type goes first, since it is the one that stored values may refuse.
-  const statements = [
-    type !== field.type && `ALTER ${subject} TYPE ${type}`,
-    isPersonal !== personal && `ALTER ${subject} ${isPersonal ? '' : 'NOT '}PERSONAL`,
-    ...displayName.statements,
-  ].filter((statement) => statement !== false);
+  const changes = [
+    type !== field.type && { statement: `ALTER ${subject} TYPE ${type}`, done: 'the type is changed' },
+    isPersonal !== personal && {
+      statement: `ALTER ${subject} ${isPersonal ? '' : 'NOT '}PERSONAL`,
+      done: isPersonal ? 'the attribute is now personal' : 'the attribute is no longer personal',
+    },
+    ...displayName.changes,
+  ].filter((change) => change !== false);
   return (
-    <ChangesDialog title={isAttribute ? 'Edit the attribute' : 'Edit the property'} statements={statements} onClose={onClose}>
+    <ChangesDialog title={isAttribute ? 'Edit the attribute' : 'Edit the property'} changes={changes} onClose={onClose}>
       {displayName.form}
       {mayRetype && (
         <Select
@@ -106,9 +117,9 @@ export function FieldForm({ subject, field, isAttribute, onClose }: FieldFormPro
 
 /** Changes a type of events or objects. */
 export function TypeForm({ subject, type, onClose }: { subject: string; type: Named; onClose: () => void }) {
-  const { form, statements } = useDisplayName(subject, type);
+  const { form, changes } = useDisplayName(subject, type);
   return (
-    <ChangesDialog title="Edit the type of event" statements={statements} onClose={onClose}>
+    <ChangesDialog title="Edit the type of event" changes={changes} onClose={onClose}>
       {form}
     </ChangesDialog>
   );
@@ -126,7 +137,7 @@ export function NewAttributeForm({ onSaved, onClose }: { onSaved: (name: string)
     <ChangesDialog
       title="A new attribute"
       submitLabel="Create"
-      statements={name ? [statement] : []}
+      changes={name ? [{ statement, done: 'the attribute is created' }] : []}
       onSaved={() => onSaved(name)}
       onClose={onClose}
     >

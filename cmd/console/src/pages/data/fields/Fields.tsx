@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import { numberOf, quoteName, records, useAccess, useQuery, type Column, type Row } from '../../../api';
 import { Badge, Bar, Button, Card, CodeOnly, ErrorNote, Plain, Table, TextField, Value, formatShare, href, sentence } from '../../../ui';
-import { useNames, type TableColumn } from '../../../ui';
+import { useNames, useShowCode, type TableColumn } from '../../../ui';
 import { Confirm } from '../../../ui/Confirm';
 import { TypeName } from '../TypeName';
 import { measureInWords } from './ComputedForm';
@@ -103,7 +103,7 @@ function Filled({ facts }: { facts?: Row }) {
 
 /** What an attribute or property is, and the ways to change it. */
 function About({ owner, field, words, onRecompute }: Pick<Props, 'owner' | 'onRecompute'> & { field: Column; words: string }) {
-  const access = useAccess();
+  const [access, showsCode] = [useAccess(), useShowCode()];
   const names = useNames();
   const [open, setOpen] = useState<'edit' | 'delete'>();
   const close = () => setOpen(undefined);
@@ -117,10 +117,16 @@ function About({ owner, field, words, onRecompute }: Pick<Props, 'owner' | 'onRe
       {measure && <p className="wrap">{sentence(measureInWords(measure, names))}</p>}
       {field.expression !== undefined && !measure && (
         <p className="wrap">
-          It is computed as{' '}
-          <code>
-            <Plain>{field.expression}</Plain>
-          </code>
+          {showsCode ? (
+            <>
+              It is computed as{' '}
+              <code>
+                <Plain>{field.expression}</Plain>
+              </code>
+            </>
+          ) : (
+            'It is computed by a formula. Turn on “Show code” to see it.'
+          )}
         </p>
       )}
       {access.can('define') && (

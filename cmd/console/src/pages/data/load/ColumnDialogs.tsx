@@ -80,6 +80,7 @@ export function ColumnDialog(props: Props & { field: Field }) {
 
 const kinds = [
   { id: 'calculation', label: 'a calculation', description: 'such as quantity × price' },
+  { id: 'column', label: 'that of a column', description: 'such as the total' },
   { id: 'joined', label: 'two columns joined', description: 'such as the first and the last name' },
   { id: 'constant', label: 'the same text in all rows', description: 'such as where this list is from' },
 ] as const;
@@ -87,6 +88,7 @@ const kinds = [
 function blankFormula(kind: Formula['kind'], columns: string[]): Formula {
   const [first = '', second = first] = columns;
   if (kind === 'calculation') return { kind, x: { column: first }, sign: '*', y: { column: second } };
+  if (kind === 'column') return { kind, column: first };
   return kind === 'joined' ? { kind, columns: [first, second], between: ' ' } : { kind, text: '' };
 }
 
@@ -124,6 +126,8 @@ function FormulaFields({ formula, onChange, columns }: { formula: Formula; onCha
   switch (formula.kind) {
     case 'constant':
       return <TextField label="Text" value={formula.text} onChange={(text) => onChange({ ...formula, text })} />;
+    case 'column':
+      return <Select label="Column" options={options} value={formula.column} onChange={(column) => onChange({ ...formula, column })} />;
     case 'joined': {
       const [first, second] = formula.columns;
       return (

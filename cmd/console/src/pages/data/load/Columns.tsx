@@ -6,7 +6,7 @@ import { TypeName } from '../TypeName';
 import { ColumnDialog, ComputedDialog } from './ColumnDialogs';
 import { copiedColumn, type Copied } from './copy';
 import { valuesOf } from './guess';
-import { agreementsOf, fieldsOf, rowsTypeOf, withEdit, type Field } from './plan';
+import { agreementsOf, fieldsOf, isOfOrders, rowsTypeOf, withEdit, type Field } from './plan';
 import type { Planned } from './planned';
 import { formulaInWords, remarkInWords } from './words';
 
@@ -41,6 +41,7 @@ export function Columns({ result, pending, marks, ...planned }: Props) {
     if (agreementsOf(plan).some(({ answer }) => answer.kind === 'column' && answer.column === column)) return 'says who has agreed';
     return column === plan.contact ? 'names the contact' : event !== null && column === plan.time ? 'time of the event' : undefined;
   };
+  const isWithheld = ({ column = '' }: Field) => plan.withheld?.includes(column);
   const copiedOf = (field: Field) => (field.isLeftOut ? undefined : copiedColumn(result, field.name));
   const setLoaded = ({ column, name }: Field, isLoaded: boolean) =>
     onChange(
@@ -50,7 +51,7 @@ export function Columns({ result, pending, marks, ...planned }: Props) {
     );
 
   const loaded = (field: Field) => {
-    const isNeeded = roleOf(field) !== undefined || (field.column !== undefined && field.column === plan.orders?.number);
+    const isNeeded = roleOf(field) !== undefined || (field.column !== undefined && isOfOrders(plan, field.column));
     return (
       <Checkbox
         isSelected={isNeeded || !field.isLeftOut}
@@ -80,7 +81,11 @@ export function Columns({ result, pending, marks, ...planned }: Props) {
       <span className="data-named data-target">
         {!field.isLeftOut && <Plain>{words}</Plain>}
         {!field.isLeftOut && !field.known && <Badge tone="good">new</Badge>}
-        {role ? <Badge>{role}</Badge> : field.isLeftOut && <span className="muted">left out</span>}
+        {role ? (
+          <Badge>{role}</Badge>
+        ) : (
+          field.isLeftOut && <span className="muted">{isWithheld(field) ? 'left out: personal data' : 'left out'}</span>
+        )}
       </span>
     );
   };
@@ -128,7 +133,7 @@ export function Columns({ result, pending, marks, ...planned }: Props) {
       <p className="muted small">
         {event === null
           ? 'Personal attributes are hidden from everybody who may not see personal data. Ids are never hidden.'
-          : 'Everybody who may look at contacts sees what events store. Leave out columns with personal data.'}
+          : 'Everybody who may look at contacts sees what events store. So columns that seem to have personal data begin as left out. Check the others too.'}
       </p>
       {opened === 'new' && <ComputedDialog {...planned} onClose={close} />}
       {opened && opened !== 'new' && opened.formula && <ComputedDialog {...planned} field={opened} onClose={close} />}

@@ -2,13 +2,14 @@ import { useState } from 'react';
 import { quoteName, quoteText } from '../../../api';
 import { AssignEvents } from '../../../mail/AssignEvents';
 import { Channels } from '../../../mail/Channels';
-import { Button, Card, ContactsLink, ErrorNote, Notice, Plain, formatCount } from '../../../ui';
+import { Button, Card, ContactsLink, Notice, Plain, formatCount, formatNumber } from '../../../ui';
 import { ConsentApart } from '../sources/joining';
 import type { Copied } from './copy';
 import { FurtherLoad } from './FurtherLoad';
 import { NextSteps } from './NextSteps';
+import type { Option } from './options';
 import { taggingOf, type Plan } from './plan';
-import { Notes } from './Questions';
+import { Notes, Obstacle } from './Questions';
 import { Rejections } from './Rejections';
 import { copyStatement, trial } from './statement';
 import type { Load } from './useLoad';
@@ -18,12 +19,14 @@ interface Props {
   load: Load;
   onGoOn: () => void;
   onBack: () => void;
+  /** Goes back to the preview with the answer to a question at which the load has stopped. */
+  onAnswer: (...options: Option[]) => void;
   /** Leaves this file, for the one given or for none. */
   onChoose: (next?: { file: File; plan: Plan }) => void;
 }
 
 /** How a load has ended, and what can be done next. */
-export function Ended({ file, load, onGoOn, onBack, onChoose }: Props) {
+export function Ended({ file, load, onGoOn, onBack, onAnswer, onChoose }: Props) {
   const { job, state, result, error, orders, second } = load;
   const [step, setStep] = useState<'asking' | 'tagged'>();
   const tagging = second ? taggingOf(second.plan, second.schema) : taggingOf(job.plan, job.schema);
@@ -68,7 +71,7 @@ export function Ended({ file, load, onGoOn, onBack, onChoose }: Props) {
         {state === 'cancelled' && (
           <Notice tone="warning">The load was cancelled. The rows that are in stay. If you go on, no row counts twice.</Notice>
         )}
-        {error && <ErrorNote error={error} />}
+        {error && <Obstacle error={error} onAnswer={onAnswer} />}
         {waitingOrders && (
           <Notice tone="warning">
             <div>The orders are not stored yet: they would set off a trigger, or do not fit those that are stored.</div>
@@ -98,11 +101,13 @@ export function Ended({ file, load, onGoOn, onBack, onChoose }: Props) {
 }
 
 function Summary({ result: { stored, created, rejected, triggers }, orders }: { result: Copied; orders?: Copied }) {
+  const corrected = orders?.compared?.replaced ?? 0;
   return (
     <Notice tone="good">
       <div>
         {formatCount(stored, 'row')} loaded{created > 0 && `, with ${formatCount(created, 'new contact')}`}.
-        {orders && ` The lines make ${formatCount(orders.stored, 'new order')}.`}
+        {orders &&
+          ` The lines make ${formatCount(orders.stored - corrected, 'new order')}${corrected > 0 ? `, and correct ${formatNumber(corrected)}` : ''}.`}
         {rejected > 0 && ` ${formatCount(rejected, 'row')} left out.`}
         {triggers?.map(({ trigger, entered, left, silenced }) => (
           <div key={trigger}>

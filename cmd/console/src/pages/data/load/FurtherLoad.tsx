@@ -1,5 +1,5 @@
 import { useState, type ReactNode } from 'react';
-import { useAccess, useAction, useClient, useRefresh, useRemote } from '../../../api';
+import { inSteps, useAccess, useAction, useClient, useRefresh, useRemote } from '../../../api';
 import { CodeOnly, FormDialog, Loaded, Statement } from '../../../ui';
 import { Sendings, maySend, type SendChoice } from '../../../ui/Sendings';
 import { resultOf, runCopy, type Copied } from './copy';
@@ -10,7 +10,7 @@ interface Props {
   submitLabel: string;
   file: File;
   statementOf: (manner: Manner) => string;
-  /** Statements that declare what the load needs. */
+  /** Statements that create the attributes which the load needs. */
   declarations?: string[];
   onClose: () => void;
   onDone: () => void;
@@ -29,8 +29,10 @@ export function FurtherLoad({ file, statementOf, declarations = [], onDone, chil
   const maySilence = access.can('define');
   const statement = statementOf({ skip: true, silent: choice === 'silent' });
   const action = useAction(async () => {
-    for (const declaration of declarations) await client.query(declaration);
-    resultOf(await runCopy(client, statement, file, {}));
+    await inSteps([
+      ...declarations.map((declaration) => ({ run: () => client.query(declaration), done: 'the attribute is created' })),
+      { run: async () => resultOf(await runCopy(client, statement, file, {})), done: 'the rows are loaded' },
+    ]);
     onDone();
     refresh();
   });

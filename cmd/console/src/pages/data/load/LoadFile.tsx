@@ -1,15 +1,18 @@
 import { Upload } from 'lucide-react';
 import { useState } from 'react';
 import { DropZone, FileTrigger, ProgressBar, Text, isFileDropItem } from 'react-aria-components';
-import { useAccess, type Schema } from '../../../api';
+import type { Schema } from '../../../api';
 import { Bar, Button, Card, FirstSteps, Notice, Plain, formatBytes, formatCount, useRoute } from '../../../ui';
 import { Agreed } from './Agreed';
 import { Columns, type Marks } from './Columns';
 import { copiedColumn, type Progress } from './copy';
 import { Duplicates } from './Duplicates';
 import { Ended } from './Ended';
-import { isPersonalName } from './guess';
+import type { Sample } from './guess';
 import { LeftOutOptOuts } from './LeftOutOptOuts';
+import { withOption, type Option } from './options';
+import { PastLists } from './PastLists';
+import { hasAddresses } from './personal';
 import { fieldsOf, type Field, type Plan } from './plan';
 import { PlanForm } from './PlanForm';
 import { Preview } from './Preview';
@@ -18,7 +21,7 @@ import { ReadingOptions } from './ReadingOptions';
 import { copyStatement, type Manner } from './statement';
 import { Suppression } from './Suppression';
 import { useLoad } from './useLoad';
-import { usePreview } from './usePreview';
+import { useMayMark, usePreview } from './usePreview';
 
 /** A file, with its plan if that is known. */
 interface Chosen {
@@ -41,6 +44,7 @@ export function LoadFile({ schema, isFirst }: { schema: Schema; isFirst: boolean
         <>
           <Duplicates schema={schema} />
           <FileChooser isOfUnsubscribed={isOfUnsubscribed} onChoose={(file) => setChosen(file && { file, isOfUnsubscribed })} />
+          {isFilled && <PastLists isOpen={isOfUnsubscribed} />}
         </>
       )}
     </>
@@ -68,13 +72,15 @@ function FileChooser({ isOfUnsubscribed, onChoose }: { isOfUnsubscribed: boolean
 }
 
 /** Keeps which of the new attributes are to be personal. Addresses and telephone numbers are at first. */
-function useMarks(plan: Plan | undefined): Marks {
+function useMarks(plan: Plan | undefined, sample: Sample | undefined): Marks {
   const [chosen, setChosen] = useState(new Map<string, boolean>());
-  const mayMark = useAccess().can('define', 'personal');
+  const mayMark = useMayMark();
   const canMark = ({ known, isLeftOut }: Field) => mayMark && plan?.event === null && !known && !isLeftOut;
+  const seemsPersonal = ({ name, column }: Field) =>
+    sample !== undefined && [name, column ?? name].some((called) => hasAddresses(sample, called));
   return {
     canMark,
-    isMarked: (field) => canMark(field) && (chosen.get(field.key) ?? isPersonalName(field.name)),
+    isMarked: (field) => canMark(field) && (chosen.get(field.key) ?? seemsPersonal(field)),
     mark: ({ key }, isMarked) => setChosen(new Map(chosen).set(key, isMarked)),
   };
 }
@@ -83,7 +89,7 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
   const { load, running, start, cancel, forget } = useLoad(file);
   const planning = usePreview(file, schema, given, load !== undefined);
   const { sample, plan, previewed, last, pending, error } = planning;
-  const marks = useMarks(plan);
+  const marks = useMarks(plan, sample);
   const [applied, setApplied] = useState<string[]>([]);
   const optOuts = { file, applied, onApplied: (statement: string) => setApplied([...applied, statement]) };
 
@@ -100,11 +106,15 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
   }
   if (load) {
     const goOn = () => start({ ...load.job, manner: { ...load.job.manner, again: false } });
+    const answer = (...options: Option[]) => {
+      planning.setPlan({ ...load.job.plan, options: options.reduce(withOption, load.job.plan.options) });
+      forget();
+    };
     return (
       <>
         <Duplicates schema={schema} />
         {!!load.result?.rejected && <LeftOutOptOuts {...optOuts} plan={load.job.plan} schema={load.job.schema} />}
-        <Ended file={file} load={load} onGoOn={goOn} onBack={forget} onChoose={onChoose} />
+        <Ended file={file} load={load} onGoOn={goOn} onBack={forget} onAnswer={answer} onChoose={onChoose} />
       </>
     );
   }
@@ -132,7 +142,8 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
         {planning.earlierFile !== undefined && (
           <Notice>
             <div>
-              These are your answers for “<Plain>{planning.earlierFile}</Plain>”, which had the same columns.
+              These are your answers for “<Plain>{planning.earlierFile}</Plain>”, which had{' '}
+              {planning.isEarlierAlike ? 'similar' : 'the same'} columns.
             </div>
             <Button onPress={planning.startAfresh}>Start afresh</Button>
           </Notice>

@@ -1,7 +1,6 @@
 import { useState } from 'react';
 import { Button, Checkbox, Notice, Plain, Select, TextField, useNames } from '../../../ui';
-import { isAddress } from '../../contacts/find';
-import { asContacts, asEvents, seemsOfUnsubscribed, guessOrders, repeatedOrderColumn } from './guess';
+import { asContacts, asEvents, seemsOfUnsubscribed, repeatedOrderColumn, withOrders } from './guess';
 import { canBeKey } from './key';
 import { KnownContacts } from './KnownContacts';
 import { fieldsOf, linesTypeOf, newKeyOf } from './plan';
@@ -24,7 +23,7 @@ export function PlanForm({ onSuppress, ...props }: Planned & { onSuppress: () =>
   const stored = schema.attributes
     .filter(canBeKey)
     .filter(mayFindBy)
-    .toSorted((a, b) => Number(isAddress(b.name)) - Number(isAddress(a.name)));
+    .toSorted((a, b) => Number(b.address ?? false) - Number(a.address ?? false));
   const isOfAddresses = plan.contact === plan.address?.column && mayFindBy();
   const newKey = isOfAddresses ? newKeyOf({ ...plan, by: plan.address?.attribute }, schema) : undefined;
   const findable = [...(newKey === undefined ? [] : [newKey]), ...stored.map(({ name }) => name)];
@@ -126,15 +125,12 @@ function Grouping({ plan, onChange, sample, schema, event }: Planned & { event: 
   if (first === undefined) return null;
   return (
     <div className={orders || repeated ? 'data-offer stack' : undefined}>
-      <Checkbox
-        isSelected={orders !== undefined}
-        onChange={(isOn) => onChange({ ...plan, orders: isOn ? guessOrders(plan, sample, first) : undefined })}
-      >
+      <Checkbox isSelected={orders !== undefined} onChange={(isOn) => onChange(withOrders(plan, sample, isOn ? first : undefined))}>
         The rows are lines of orders: group them
       </Checkbox>
       {repeated !== undefined && !orders && (
         <p className="muted">
-          Several rows have the same <Plain>{repeated}</Plain>. Without grouping, an order of three products counts as three events.
+          Several rows may have the same <Plain>{repeated}</Plain>. Without grouping, an order of three products counts as three events.
         </p>
       )}
       {orders && (
@@ -154,9 +150,16 @@ function Grouping({ plan, onChange, sample, schema, event }: Planned & { event: 
               value={fields.find(({ key }) => key === orders.amount)?.key ?? 'none'}
               onChange={(id) => onChange({ ...plan, orders: { ...orders, amount: id === 'none' ? undefined : id } })}
             />
+            <Select
+              label="Amount of an order"
+              className="data-narrow"
+              options={[{ id: 'sum', label: 'the sum of its lines' }, ...numbers.map((name) => choice(name))]}
+              value={idOf(orders.total ?? undefined) ?? 'sum'}
+              onChange={(id) => onChange({ ...plan, orders: { ...orders, total: id === 'sum' ? null : id.slice(1) } })}
+            />
           </div>
           <p className="muted">
-            Each order becomes one “<Plain>{names.event(event)}</Plain>” with the sum of its lines as its amount. Each row is kept as a “
+            Each order becomes one “<Plain>{names.event(event)}</Plain>” with that amount. Each row is kept as a “
             <Plain>{names.event(linesTypeOf(event))}</Plain>”, for questions about products.
           </p>
         </>

@@ -6,9 +6,9 @@ import { OtherCapitals } from '../../contacts/OtherCapitals';
 import { copiedColumn, type Copied } from './copy';
 import { asEvents, guessEventName, timeColumn, type Sample } from './guess';
 import type { Previewed } from './key';
-import type { Option } from './options';
+import { takingFile, type Option } from './options';
 import { OtherAddresses } from './OtherAddresses';
-import { addsToLists, canCreate, hasOption, listsOf, newKeyOf, overwrites, ownTagsOf, rowsTypeOf, secondPlanOf, taggingOf } from './plan';
+import { addsToLists, canCreate, fieldsOf, hasOption, listsOf, newKeyOf, overwrites, ownTagsOf, secondPlanOf, taggingOf } from './plan';
 import type { Plan } from './plan';
 import { Doubts, Notes, Obstacle } from './Questions';
 import { Rejections } from './Rejections';
@@ -110,7 +110,7 @@ function figuresOfContacts({ plan, result, created }: Previewed, schema: Schema)
   ];
 }
 
-function figuresOfEvents({ plan, result: { compared, stored, rejected, reasons = [] }, created }: Previewed) {
+function figuresOfEvents({ plan, result: { compared, stored, rejected, reasons = [], sum }, created }: Previewed) {
   // The ids of events are counted apart from their other columns, so also in rows that are left out for one of these.
   const isBound = created !== 0 && reasons.some(({ examples }) => examples?.[0]?.column !== plan.contact);
   return [
@@ -122,6 +122,9 @@ function figuresOfEvents({ plan, result: { compared, stored, rejected, reasons =
     ...figure('Events deleted', compared?.removed),
     ...figure('Rows that repeat an id', compared?.repeated_ids),
     ...figure('Rows left out', rejected),
+    ...(sum
+      ? [{ label: 'Amount in the file', value: formatNumber(sum), remark: rejected > 0 ? 'without the rows left out' : undefined }]
+      : []),
   ];
 }
 
@@ -132,12 +135,14 @@ function Cautions({ previewed, sample, schema, onChange, onAnswer }: PreviewProp
   const mayReplace = useAccess().can('erase', 'read');
   const { plan, result, created, resembles, sharesAddresses } = previewed;
   const { new: made = 0, updated = 0, changed_records = 0, differing = 0 } = result.compared ?? {};
-  const hasId = schema.event_types.some(({ name, id }) => name === rowsTypeOf(plan) && id);
   const losesValues = overwrites(plan) && changed_records > 0;
   const lists = addsToLists(plan, schema) ? [] : listsOf(plan, schema);
   const tagging = taggingOf(plan, schema);
   const hasTags = schema.attributes.some(({ name }) => name === tagging?.attribute);
   const ownTags = secondPlanOf(plan, schema) && ownTagsOf(plan, schema);
+  const withheld = fieldsOf(plan, schema).flatMap(({ column = '', isLeftOut }) =>
+    isLeftOut && column !== plan.contact && plan.withheld?.includes(column) ? column : [],
+  );
   const creates = plan.event === null && canCreate(plan, schema) && !hasOption(plan, 'only_existing');
   return (
     <>
@@ -176,10 +181,10 @@ function Cautions({ previewed, sample, schema, onChange, onAnswer }: PreviewProp
           after the load.
         </Notice>
       )}
-      {differing > 0 && hasId && mayReplace && (
+      {differing > 0 && (
         <Notice tone="warning">
           <div>Stored events with other values than the file stay as they are.</div>
-          <Button onPress={() => onAnswer({ name: 'replace_by_id', value: 'true' })}>Take the values of the file</Button>
+          {mayReplace && <Button onPress={() => onAnswer(takingFile)}>{takingFile.label}</Button>}
         </Notice>
       )}
       {losesValues && plan.clearsEmpty && <Notice tone="warning">An empty cell clears the value that a contact has.</Notice>}
@@ -190,6 +195,12 @@ function Cautions({ previewed, sample, schema, onChange, onAnswer }: PreviewProp
         ) : (
           <Notice tone="warning">Your tag will not be given. Below, give the file’s column of tags the type “List of values”.</Notice>
         ))}
+      {withheld.length > 0 && (
+        <p className="muted">
+          Left out as personal data, which could not be hidden from anybody: <Plain>{withheld.join(', ')}</Plain>. To load such a column,
+          tick it below.
+        </p>
+      )}
       {plan.by && (
         <p className="muted">
           Rows find their contact by its <Plain>{names.attribute(plan.by)}</Plain>.{' '}

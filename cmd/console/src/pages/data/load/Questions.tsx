@@ -1,9 +1,10 @@
-import { useAccess, useAction, useClient, useRefresh, type RequestError } from '../../../api';
+import { useRef } from 'react';
+import { inSteps, useAccess, useAction, useClient, useRefresh, type RequestError } from '../../../api';
 import { Button, Card, ErrorNote, Notice, Plain, sentence, useShowCode } from '../../../ui';
 import { offerOf, offersOf, type Offer } from './answers';
 import { CopyError, choicesAbout, type Copied } from './copy';
 import { optionInWords, optionText, type Option } from './options';
-import { isWorthSaying, messageInWords } from './words';
+import { isWorthSaying } from './words';
 
 interface Answering {
   /** Adds options to the plan, and tries it again even without any. */
@@ -19,7 +20,7 @@ export function Obstacle({ error, onAnswer, onRetry }: Answering & { error: Requ
   }
   const offers = question ? offersOf(question, mayDefine) : error instanceof CopyError ? error.choices.map(offerOf) : [];
   if (offers.length === 0) return <ErrorNote error={error} onRetry={onRetry} />;
-  return <Question text={error.message} offers={offers} onAnswer={onAnswer} />;
+  return <Question text={(error.problem.plain ?? error.problem).message} offers={offers} onAnswer={onAnswer} />;
 }
 
 const mostDoubts = 3;
@@ -40,15 +41,21 @@ function Question({ text, offers, onAnswer }: Answering & { text: string; offers
   const client = useClient();
   const refresh = useRefresh();
   const mayDefine = useAccess().can('define');
+  // After a failure, the button goes on with the statements that are left.
+  const stored = useRef(new Set<string>());
+  const store = async (statement: string) => {
+    if (!stored.current.has(statement)) await client.query(statement);
+    stored.current.add(statement);
+  };
   const answering = useAction(async ({ statements, options }: Offer) => {
-    for (const statement of statements) await client.query(statement);
+    await inSteps(statements.map((statement) => ({ run: () => store(statement), done: 'a part of the answer is stored' })));
     if (statements.length > 0) refresh();
     onAnswer(...options);
   });
   const [first = '', ...example] = text.split('\n');
   return (
     <Card title="How is this meant?" className="data-question">
-      <p className="wrap">{messageInWords(first)}</p>
+      <p className="wrap">{sentence(first)}</p>
       {example.map((line) => (
         <p key={line} className="wrap muted">
           <Plain>{line}</Plain>
@@ -56,7 +63,11 @@ function Question({ text, offers, onAnswer }: Answering & { text: string; offers
       ))}
       {offers.map((offer) => (
         <div key={offer.label} className="row">
-          <Button isDisabled={answering.pending || (offer.statements.length > 0 && !mayDefine)} onPress={() => answering.run(offer)}>
+          <Button
+            className="data-answer"
+            isDisabled={answering.pending || (offer.statements.length > 0 && !mayDefine)}
+            onPress={() => answering.run(offer)}
+          >
             <Plain>{offer.label}</Plain>
           </Button>
           {offer.statements.length > 0 && (
@@ -74,7 +85,7 @@ export function Notes({ result, onAnswer }: Partial<Answering> & { result?: Copi
   const showCode = useShowCode();
   const shown = showCode
     ? (result?.notes ?? []).map((note) => ({ text: sentence(note), choices: choicesAbout(note, result) }))
-    : (result?.remarks ?? []).filter(isWorthSaying).map(({ text, choices = [] }) => ({ text: messageInWords(text), choices }));
+    : (result?.remarks ?? []).filter(isWorthSaying).map(({ text, choices = [] }) => ({ text: sentence(text), choices }));
   if (shown.length === 0) return null;
   return (
     <ul className="data-notes muted">

@@ -1,7 +1,7 @@
 import { SlidersHorizontal, X } from 'lucide-react';
 import { useState } from 'react';
 import { useAccess } from '../../../api';
-import { Button, Plain, Select, TextField } from '../../../ui';
+import { Button, Plain, Select, TextField, useShowCode } from '../../../ui';
 import {
   comparingOptions,
   isSetting,
@@ -25,12 +25,15 @@ export function ReadingOptions({ options, onChange, ofEvents }: Props) {
   const [added, setAdded] = useState<Option>();
   const mayReplace = useAccess().can('erase', 'read');
   const meanings = { ...readingOptions, ...(ofEvents && comparingOptions), ...(ofEvents && mayReplace && replacingOptions) };
+  const showCode = useShowCode();
+  const offered = Object.entries(meanings).filter(([, { isCode }]) => showCode || !isCode);
   const shown = options.filter(isSetting);
   return (
     <div className="row">
       {shown.map((option) => (
         <Button
           key={optionText(option)}
+          className="data-answer"
           aria-label={`Take back: ${optionInWords(option)}`}
           onPress={() => onChange(options.filter((other) => other !== option))}
         >
@@ -50,7 +53,7 @@ export function ReadingOptions({ options, onChange, ofEvents }: Props) {
         >
           <Select
             label="Setting"
-            options={Object.entries(meanings).map(([id, { label }]) => ({ id, label }))}
+            options={offered.map(([id, { label }]) => ({ id, label }))}
             value={added.name}
             onChange={(name) => setAdded({ ...added, name })}
           />

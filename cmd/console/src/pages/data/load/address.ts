@@ -10,6 +10,8 @@ export type Attribute = Schema['attributes'][number];
 /** What a base says about addresses. */
 export interface Addressing {
   channels: Channel[];
+  /** By kind, the attribute into which sources write such addresses, if it has another name than the kind. */
+  ofBase: Record<string, string | undefined>;
   /** The attributes in which an e-mail address was found. */
   withEmails: string[];
   /** A channel mails to the contacts' ids, so a contact with a generated id would be mailed at no address. */
@@ -30,7 +32,7 @@ export const lacksOwnId = `(${isEmail('id')} OR id MATCHES '^a[0-9a-f]{24}$')`;
 const storedTexts = (schema: Schema): Attribute[] => schema.attributes.filter(({ type, computed }) => type === 'TEXT' && !computed);
 
 export async function loadAddressing(client: Client, schema: Schema, mayFindBy: MayFindBy, signal: AbortSignal): Promise<Addressing> {
-  const channels = await loadChannels(client, signal);
+  const [channels, ofBase] = await Promise.all([loadChannels(client, signal), client.addressAttributes(signal)]);
   const texts = storedTexts(schema);
   const ofChannels = texts.filter(({ name }) => channels.some(({ address }) => address === name));
   // Values are read only where the names leave it open.
@@ -46,11 +48,16 @@ export async function loadAddressing(client: Client, schema: Schema, mayFindBy: 
   );
   const readsIds = channels.some(({ address }) => address === 'id');
   const areIdsMailed = readsIds && mayFindBy(idAttribute) && (await countOf(client, isEmail('id'), signal)) !== 0;
-  return { channels, withEmails: names.filter((_, i) => counts[i] !== 0), areIdsMailed };
+  return { channels, ofBase, withEmails: names.filter((_, i) => counts[i] !== 0), areIdsMailed };
 }
 
-/** Returns the attribute for one kind of address: a channel's if there is one, and among equals the one that is called like `column`. */
-function attributeFor(kind: Address['kind'], column: string, { channels, withEmails }: Addressing, schema: Schema): string | undefined {
+/** Returns the attribute for one kind of address: a channel's or else the base's, and among equals the one that is called like `column`. */
+function attributeFor(
+  kind: Address['kind'],
+  column: string,
+  { channels, ofBase, withEmails }: Addressing,
+  schema: Schema,
+): string | undefined {
   const texts = storedTexts(schema).map(({ name }) => name);
   const isLikeColumn = (name: string) => lettersOf(name) === lettersOf(column);
   const isNamed = kind === 'email' ? isEmailName : isPhoneName;
@@ -59,7 +66,10 @@ function attributeFor(kind: Address['kind'], column: string, { channels, withEma
     .map(({ address }) => address)
     .filter((name) => texts.includes(name) && (isNamed(name) || byValues.includes(name) || (kind === 'email' && /mail/i.test(name))));
   const byName = texts.filter((name) => isNamed(name) || isLikeColumn(name));
-  const best = [ofChannels, byName, byValues.length === 1 ? byValues : []].find(({ length }) => length > 0) ?? [];
+  const best =
+    [ofChannels, texts.filter((name) => name === ofBase[kind]), byName, byValues.length === 1 ? byValues : []].find(
+      ({ length }) => length > 0,
+    ) ?? [];
   return best.find(isLikeColumn) ?? best[0];
 }
 

@@ -20,9 +20,9 @@ export function offersOf({ code, answers }: Schemas['DiagQuestion'], mayDefine: 
   return answers.map(({ name, meaning, statement, options: written = '' }) => {
     const label = sentence(meaning).replace(/\.$/, '');
     if (!mayDefine && questionsOfRows.includes(code) && meaningsOfRows.includes(name)) {
-      return { label, statements: [], options: [{ name: 'rows', value: name }] };
+      return { label, statements: [], options: [{ name: 'rows', value: name, label }] };
     }
-    const options = optionsIn(written);
+    const options = optionsIn(written).map((option) => ({ ...option, label }));
     const [only] = options.length === 1 && !statement ? options : [];
     return { label: (only && phraseOf(only)) ?? label, statements: statement?.split(';\n') ?? [], options };
   });

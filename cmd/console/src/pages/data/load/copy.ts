@@ -27,7 +27,13 @@ export function choicesAbout(message: string, result: Copied | undefined): Optio
   return (result?.choices ?? []).filter(({ about }) => about === message).map(({ name, value }) => ({ name, value }));
 }
 
-export interface CopyOptions {
+/** A property whose values a dry run adds up, and one for each of whose values only one row counts. */
+export interface Summed {
+  sum: string;
+  per?: string;
+}
+
+export interface CopyOptions extends Partial<Summed> {
   /** Stops it. */
   signal?: AbortSignal;
   onProgress?: (progress: Progress) => void;
@@ -39,7 +45,7 @@ export interface CopyOptions {
 
 /** Has the server run a COPY with a file. */
 export async function runCopy(client: Client, statement: string, file: File, options: CopyOptions): Promise<Outcome> {
-  const { signal, onProgress, onRejected, sample } = options;
+  const { signal, onProgress, onRejected, sample, sum, per } = options;
   try {
     await file.slice(0, 1).arrayBuffer();
   } catch {
@@ -50,7 +56,13 @@ export async function runCopy(client: Client, statement: string, file: File, opt
       hint: 'choose it again',
     });
   }
-  const search = new URLSearchParams({ statement, ...(sample && { sample: 'true' }), ...(onRejected && { rejections: 'all' }) });
+  const search = new URLSearchParams({
+    statement,
+    ...(sample && { sample: 'true' }),
+    ...(onRejected && { rejections: 'all' }),
+    ...(sum && { sum }),
+    ...(per && { sum_per: per }),
+  });
   const response = await client.request(`${client.basePath('copy')}?${search.toString()}`, {
     method: 'POST',
     body: file,

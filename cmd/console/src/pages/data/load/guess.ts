@@ -1,7 +1,7 @@
 // Makes a first plan of the names and the first rows of a file. The form shows each guess, and nothing is written on one alone.
 import type { Schema } from '../../../api';
 import { isOfReading } from './options';
-import { keyOfColumn, keyOfComputed, linesTypeOf, type Computed, type Orders, type Plan } from './plan';
+import { keyOfColumn, keyOfComputed, linesTypeOf, type Computed, type Formula, type Plan } from './plan';
 import { meaningOf } from './usual';
 
 export interface Sample {
@@ -17,6 +17,7 @@ const named = {
   contact: [
     /^contact$/,
     /^(contact|customer|user|client|member|subscriber|person|profile|external|distinct)(id|no|nr|number)$/,
+    /^(kunden(id|nr|nummer)|klant(id|nr|nummer)|(id|num[eé]ro)(de)?cliente?)$/,
     /^(customer|user|client)$/,
   ],
   email: [/^e?mail(address)?$/, /^(customer|user|contact|recipient|billing)e?mail(address)?$/],
@@ -24,7 +25,9 @@ const named = {
   order: [/^(order|invoice|receipt|transaction|basket)(id|no|nr|number|name)?$/],
   quantity: [/^(lineitem|item|line)?(quantity|qty|units)$/],
   price: [/^(lineitem|item|unit)?price$/],
-  amount: [/^(line)?(amount|revenue|sales|total|value)$/],
+  amount: [/^(line(item)?|item|row)(amount|total|value)$/, /^(amount|revenue|sales|total|value|total(price|amount))$/],
+  /** The first says of what it is the total. The second may also be that of a line. */
+  total: [/^((order|invoice|grand)total(amount)?|order(amount|value)|totalpaid)$/, /^total(price|amount)?$/],
 };
 /** Such times are facts about a person, and do not say when a row happened. */
 const timesOfContacts = /birth|dob|updated|modified|changed|^last|^first|signup|joined|registered|since|expir/;
@@ -81,8 +84,6 @@ export function addressColumn(sample: Sample): string | undefined {
   return columnNamed(candidates, named.email) ?? (candidates.length === 1 ? candidates[0] : undefined);
 }
 
-export const isPersonalName = (name: string): boolean => /^\p{L}*e?mail(address)?$/u.test(lettersOf(name)) || isPhoneName(name);
-
 /** The share of the rows whose values in these columns an earlier row has. */
 function shareOfRepeats({ columns, rows }: Sample, ...keys: string[]): number {
   const places = keys.map((key) => columns.indexOf(key));
@@ -90,26 +91,83 @@ function shareOfRepeats({ columns, rows }: Sample, ...keys: string[]): number {
   return filled.length === 0 ? 0 : 1 - new Set(filled.map((cells) => JSON.stringify(cells))).size / filled.length;
 }
 
-// Shopify calls it Name.
-const orderColumn = ({ columns }: Sample) => columnNamed(columns, columns.includes('Lineitem name') ? [/^name$/] : named.order);
+const isOfShopify = ({ columns }: Sample) => columns.includes('Lineitem name');
 
-/** The column with the number of an order, if several rows have one order. */
+// Shopify calls it Name.
+const orderColumn = (sample: Sample) => columnNamed(sample.columns, isOfShopify(sample) ? [/^name$/] : named.order);
+
+/** The column with the number of an order, if several rows have one order. Shopify's next export will, even if this one does not. */
 export function repeatedOrderColumn(sample: Sample): string | undefined {
   const column = orderColumn(sample);
-  return column !== undefined && shareOfRepeats(sample, column) > 0 ? column : undefined;
+  return column !== undefined && (shareOfRepeats(sample, column) > 0 || isOfShopify(sample)) ? column : undefined;
 }
 
-function computedAmount(sample: Sample): Computed[] {
+/** The cells of a column in each order that has several lines. */
+function cellsOfOrders({ columns, rows }: Sample, number: string, column: string): string[][] {
+  const [key, at] = [columns.indexOf(number), columns.indexOf(column)];
+  const numbered = rows.filter((row) => row[key]);
+  const orders = [...Map.groupBy(numbered, (row) => row[key]).values()].filter((lines) => lines.length > 1);
+  return orders.map((lines) => lines.map((row) => row[at]?.trim() ?? ''));
+}
+
+const isSteady = (cells: string[]) => new Set(cells.filter(Boolean)).size <= 1;
+
+function productOf(sample: Sample): Extract<Formula, { kind: 'calculation' }> | undefined {
   const numbers = columnsLike(sample, isAmount);
   const [quantity, price] = [columnNamed(numbers, named.quantity), columnNamed(numbers, named.price)];
-  if (quantity === undefined || price === undefined || columnNamed(sample.columns, [/^amount$/]) !== undefined) return [];
-  return [{ name: 'amount', formula: { kind: 'calculation', x: { column: quantity }, sign: '*', y: { column: price } } }];
+  if (quantity === undefined || price === undefined) return undefined;
+  return { kind: 'calculation', x: { column: quantity }, sign: '*', y: { column: price } };
 }
 
-export function guessOrders(plan: Plan, sample: Sample, number: string): Orders {
-  const computed = plan.computed.find(({ formula }) => formula.kind === 'calculation');
-  const column = columnNamed(columnsLike(sample, isAmount), named.amount);
-  return { number, amount: computed ? keyOfComputed(computed.name) : column === undefined ? undefined : keyOfColumn(column) };
+/** Says whether a column has the quantity times the price in each row. */
+function equalsProduct(sample: Sample, column: string): boolean {
+  const product = productOf(sample);
+  if (!product) return false;
+  const factors = [product.x, product.y].map((operand) => ('column' in operand ? operand.column : ''));
+  const numberIn = (row: string[], name: string) =>
+    parseFloat(row[sample.columns.indexOf(name)]?.replace(',', '.').replace(/[^\d.-]/g, '') ?? '');
+  return sample.rows.every((row) => Math.abs(factors.reduce((all, name) => all * numberIn(row, name), 1) - numberIn(row, column)) < 0.005);
+}
+
+/** The column with the total of an order. Unlike the sum of the lines, it has the discounts and the shipping. */
+function orderTotalColumn(sample: Sample, number: string): string | undefined {
+  const steady = columnsLike(sample, isAmount).filter((column) => cellsOfOrders(sample, number, column).every(isSteady));
+  // Lines of one price have equal totals too.
+  const mayBeOfOrder = (column: string) => isOfShopify(sample) || !equalsProduct(sample, column);
+  return columnNamed(steady, named.total.slice(0, 1)) ?? columnNamed(steady.filter(mayBeOfOrder), named.total);
+}
+
+/** The column with the money of one row. An order's total counts as that only if the rows are not grouped, and one line alone has it. */
+function amountColumn(sample: Sample, isGrouped: boolean): string | undefined {
+  const number = orderColumn(sample);
+  const total = number === undefined ? undefined : orderTotalColumn(sample, number);
+  const isOnce = (cells: string[]) => cells.filter(Boolean).length <= 1;
+  if (number !== undefined && total !== undefined && !isGrouped && cellsOfOrders(sample, number, total).every(isOnce)) return total;
+  const others = columnsLike(sample, isAmount).filter((column) => column !== total);
+  return columnNamed(others, named.amount);
+}
+
+/** A file with a price gets the property amount. Its own figure goes before the product, which knows no discount. */
+function computedAmount(sample: Sample, isGrouped: boolean): Computed[] {
+  const [product, column] = [productOf(sample), amountColumn(sample, isGrouped)];
+  if (!product || columnNamed(sample.columns, [/^amount$/]) !== undefined) return [];
+  return [{ name: 'amount', formula: column === undefined ? product : { kind: 'column', column } }];
+}
+
+/** The key of the field with the money of one row. */
+export function amountKey({ computed, orders }: Plan, sample: Sample): string | undefined {
+  const own = computed.find(({ name }) => name === 'amount') ?? computed.find(({ formula }) => formula.kind === 'calculation');
+  const column = amountColumn(sample, orders !== undefined);
+  return own ? keyOfComputed(own.name) : column === undefined ? undefined : keyOfColumn(column);
+}
+
+/** Groups the rows by the column with the number of an order, or without one ends that. An amount that was guessed is guessed again. */
+export function withOrders(plan: Plan, sample: Sample, number: string | undefined): Plan {
+  const guessed = JSON.stringify(computedAmount(sample, plan.orders !== undefined));
+  const computed = plan.computed.flatMap((one) => (JSON.stringify([one]) === guessed ? computedAmount(sample, number !== undefined) : one));
+  if (number === undefined) return { ...plan, computed, orders: undefined };
+  const grouped = { ...plan, computed, orders: { number } };
+  return { ...grouped, orders: { number, amount: amountKey(grouped, sample), total: orderTotalColumn(sample, number) ?? null } };
 }
 
 export function guessEventName(sample: Sample, schema: Schema): string {
@@ -139,11 +197,11 @@ export const seemsOfUnsubscribed = ({ fileName }: Sample): boolean =>
 
 export function asEvents(plan: Plan, event: string, sample: Sample, { schema, mayGroup }: Surroundings): Plan {
   const time = plan.time === undefined ? timeColumn(sample) : plan.time;
-  const events = { ...asContacts(plan), event, time, computed: computedAmount(sample) };
+  const events = { ...asContacts(plan), event, time, computed: computedAmount(sample, false) };
   const exists = (wanted: string) => schema.event_types.some(({ name }) => name === wanted);
   // An earlier load may have stored the lines themselves under this name. Orders beside them would count the money twice.
   const number = mayGroup && (!exists(event) || exists(linesTypeOf(event))) ? repeatedOrderColumn(sample) : undefined;
-  return number === undefined ? events : { ...events, orders: guessOrders(events, sample, number) };
+  return withOrders(events, sample, number);
 }
 
 export function guessPlan(sample: Sample, surroundings: Surroundings): Plan {

@@ -3,7 +3,7 @@ import { quoteName, quoteText, type Client, type Schema } from '../../../api';
 import { countEach, countOf } from '../../../builder/counting';
 import { lacksOwnId, type Attribute, type MayFindBy } from './address';
 import type { Copied, Outcome } from './copy';
-import { isIdName, lettersOf, type Sample } from './guess';
+import { isIdName, lettersOf, valuesOf, type Sample } from './guess';
 import { fieldsOf, isByAddress, type Address, type Plan, type StoredIds } from './plan';
 import { agreeingStatement, copyStatement, idsStatement, readdressStatement, trial } from './statement';
 
@@ -42,6 +42,9 @@ const maxAttributesSearched = 20;
 /** Of an attribute that identifies contacts, few contacts share a value. */
 const maxContactsPerValue = 2;
 
+/** Among fewer contacts, ages and postcodes are all different too. */
+const leastIdentified = 20;
+
 const sameName = (attribute: string, column: string) => [column, `own_${column}`].map(lettersOf).includes(lettersOf(attribute));
 
 /** Makes the dry run of a plan, with the key that the plan leaves open. It returns null if the user has to say which column that is. */
@@ -73,12 +76,27 @@ async function storedIdsOf(plan: Plan, setting: Setting): Promise<StoredIds[]> {
   // In a file of events, id is that of the event.
   const isOfContact = (column: string) => isIdName(column) && (plan.event === null || lettersOf(column) !== 'id');
   const pairs = fieldsOf(plan, setting.schema).flatMap(({ column, name: target }) => {
-    if (column === undefined || column === plan.contact || !isOfContact(column)) return [];
+    if (column === undefined || column === plan.contact) return [];
     return attributes.map(({ name }) => ({ column, attribute: name, isAlike: name === target || sameName(name, column) }));
   });
-  const alike = pairs.filter(({ isAlike }) => isAlike);
-  const others = pairs.filter(({ attribute, isAlike }) => !isAlike && isIdName(attribute));
+  const named = pairs.filter(({ column }) => isOfContact(column));
+  const unnamed = pairs.filter(({ column, isAlike }) => isAlike && !isIdName(column) && looksLikeIds(valuesOf(setting.sample, column)));
+  const alike = [...named.filter(({ isAlike }) => isAlike), ...(await identifying(unnamed, setting))];
+  const others = named.filter(({ attribute, isAlike }) => !isAlike && isIdName(attribute));
   return [...alike, ...(others.length > 0 && !(await hasOwnIds(setting)) ? others : [])];
+}
+
+const looksLikeIds = (values: string[]) => values.length > 0 && values.every((value) => /^[\w#-]*\d[\w-]*$/.test(value.trim()));
+
+/** Keeps the pairs whose attribute has another value for each contact, whatever it is called. */
+async function identifying(pairs: StoredIds[], { client, signal }: Setting): Promise<StoredIds[]> {
+  if (pairs.length === 0) return [];
+  const tests = pairs.map(({ attribute }, i) => {
+    const name = quoteName(attribute);
+    return `count(DISTINCT ${name}) = count(${name}) AND count(${name}) >= ${leastIdentified} AS identifies${i}`;
+  });
+  const [row] = (await client.query(`SELECT ${tests.join(', ')} FROM contacts`, { signal })).rows;
+  return pairs.filter((_, i) => row?.[i] === true);
 }
 
 const hasOwnIds = async ({ client, signal }: Setting) => (await countOf(client, `NOT ${lacksOwnId}`, signal)) !== 0;

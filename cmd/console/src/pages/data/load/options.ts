@@ -4,6 +4,8 @@ import { quoteText } from '../../../api';
 export interface Option {
   name: string;
   value: string;
+  /** The words of the answer that gave it. */
+  label?: string;
 }
 
 interface Meaning {
@@ -11,6 +13,8 @@ interface Meaning {
   hint: string;
   /** It decides which columns the file has. */
   isLayout?: boolean;
+  /** Its values are words of the language, so without code it is given only by answering a question. */
+  isCode?: boolean;
 }
 
 /** The options that say how a file is read. */
@@ -31,27 +35,30 @@ export const readingOptions: Record<string, Meaning> = {
   json: { label: 'Column with JSON', hint: 'Each of its keys becomes a column.', isLayout: true },
   each: { label: 'Array with the rows', hint: 'An array of JSON, each of whose elements is a row.', isLayout: true },
   format: { label: 'Kind of file', hint: 'csv, xlsx, json, parquet or arrow.', isLayout: true },
+  accept: { label: 'Go on despite', hint: 'Write missing_columns or similar_events.', isCode: true },
 };
 
 /** The options that say what the rows are to the stored events. */
 export const comparingOptions: Record<string, Meaning> = {
-  rows: { label: 'What the rows are', hint: 'Write new, overlap, repeat or corrected.' },
+  rows: { label: 'What the rows are', hint: 'Write new, overlap, repeat or corrected.', isCode: true },
   key: { label: 'Property that identifies an event', hint: 'Such as the number of an order.' },
 };
 
 /** The options that say which stored events the rows replace. */
 export const replacingOptions: Record<string, Meaning> = {
-  replace_by_id: { label: 'Replace events with the same id', hint: 'Write true.' },
+  replace_by_id: { label: 'Replace events with the same id', hint: 'Write true.', isCode: true },
   replace_since: { label: 'Replace stored events from', hint: 'A day, such as 2026-01-31. Stored events that the file lacks are deleted.' },
   replace_before: { label: 'Replace stored events before', hint: 'A day. Stored events that the file lacks are deleted.' },
-  accept: { label: 'Go on despite', hint: 'Write missing_columns or similar_events.' },
-  allow_removal: { label: 'Delete even if the file looks incomplete', hint: 'Write true.' },
+  allow_removal: { label: 'Delete even if the file looks incomplete', hint: 'Write true.', isCode: true },
 };
 
 const meanings = { ...readingOptions, ...comparingOptions, ...replacingOptions };
 
+export const takingFile: Option = { name: 'rows', value: 'corrected', label: 'Take the values of the file' };
+
 const switches = [
   'header',
+  'multiline',
   'only_empty',
   'only_existing',
   'only_new',
@@ -64,8 +71,16 @@ const switches = [
 ];
 const repeatable = ['null', 'json', 'accept'];
 
-export const isOfReading = ({ name }: Option): boolean => name in readingOptions;
-export const isSetting = ({ name }: Option): boolean => name in meanings;
+/** These may be limited to one column, and then be repeated for another. */
+const ofCells = ['dates', 'decimal', 'timezone', 'sets', 'null', 'short_years', 'percent', 'zeros', 'currencies', 'types'];
+
+/** It is a choice of the form for known contacts. */
+const isOfForm = ({ name }: Option) => name.startsWith('only_');
+
+/** An answer may give an option that the console does not know. Each statement that reads the file gets those. */
+export const isOfReading = (option: Option): boolean => !isOfForm(option) && !(option.name in { ...comparingOptions, ...replacingOptions });
+export const isSetting = (option: Option): boolean => !isOfForm(option);
+export const isOfCells = ({ name }: Option): boolean => ofCells.includes(name);
 export const isOfLayout = ({ name }: Option): boolean => readingOptions[name]?.isLayout === true;
 
 export function optionText({ name, value }: Option): string {
@@ -85,8 +100,7 @@ export function optionsIn(list: string): Option[] {
 }
 
 /** The column to which an option such as decimal = 'amount=,' is limited. */
-const columnOf = ({ name, value }: Option) =>
-  ['dates', 'decimal', 'sets', 'null'].includes(name) ? /^(.+)=./s.exec(value)?.[1] : undefined;
+export const columnOf = (option: Option): string | undefined => (isOfCells(option) ? /^(.+)=./s.exec(option.value)?.[1] : undefined);
 
 const phrases: Record<string, (value: string) => string | undefined> = {
   dates: (value) => (/^D/.test(value) ? `Day first: ${value}` : /^M/.test(value) ? `Month first: ${value}` : undefined),
@@ -105,7 +119,7 @@ export function phraseOf(option: Option): string | undefined {
 }
 
 export function optionInWords(option: Option): string {
-  return phraseOf(option) ?? `${meanings[option.name]?.label ?? option.name}: ${option.value}`;
+  return phraseOf(option) ?? option.label ?? `${meanings[option.name]?.label ?? option.name}: ${option.value}`;
 }
 
 export function withOption(options: Option[], added: Option): Option[] {

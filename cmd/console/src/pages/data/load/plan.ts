@@ -1,7 +1,6 @@
 // What a file is to become.
 import type { Column, Schema } from '../../../api';
 import type { ConsentStore } from '../../../mail/consent';
-import { isAddress } from '../../contacts/find';
 import type { Option } from './options';
 import { meaningOf } from './usual';
 
@@ -22,6 +21,8 @@ export interface Plan {
   /** The column with the time of an event, or null for the time of the load. */
   time?: string | null;
   edits: Edit[];
+  /** The columns with personal data that could not be masked. They are left out unless an edit says otherwise. */
+  withheld?: string[];
   computed: Computed[];
   /** Set if the rows are lines of orders. */
   orders?: Orders;
@@ -76,6 +77,7 @@ export type Operand = { column: string } | { number: string };
 
 export type Formula =
   | { kind: 'calculation'; x: Operand; sign: '*' | '/' | '+' | '-'; y: Operand }
+  | { kind: 'column'; column: string }
   | { kind: 'joined'; columns: [string, string]; between: string }
   | { kind: 'constant'; text: string };
 
@@ -89,6 +91,8 @@ export interface Orders {
   number: string;
   /** The key of the field with the value of a line. */
   amount?: string;
+  /** The column with the total of an order, which one or all of its lines have. With null that is the sum of the lines. */
+  total?: string | null;
 }
 
 /** A column of the file or a computed one, with the attribute or property that it fills. */
@@ -163,6 +167,8 @@ export const isByAddress = ({ by, contact, address }: Plan): boolean => by === a
 export const newKeyOf = (plan: Plan, schema: Schema): string | undefined =>
   isByAddress(plan) && schema.attributes.every(({ name }) => name !== plan.by) ? plan.address?.attribute : undefined;
 
+export const isOfOrders = ({ orders }: Plan, column: string): boolean => column === orders?.number || column === orders?.total;
+
 export function fieldsOf(plan: Plan, schema: Schema): Field[] {
   const known = knownFields(plan, schema);
   const knownAs = (wanted: string) => known.find(({ name }) => name === wanted);
@@ -177,7 +183,8 @@ export function fieldsOf(plan: Plan, schema: Schema): Field[] {
     const isAlsoStored = plan.event === null && !plan.by && (isAddressName(column) || column === plan.address?.column);
     const isUsedUp = (column === plan.contact && !isAlsoStored && !isSought) || (plan.event !== null && column === plan.time);
     const isOverruled = agreementsOf(plan).some(({ attribute, answer }) => attribute === name && answer.kind !== 'stored');
-    const isLeftOut = isUsedUp || isOverruled || (edit?.isLeftOut === true && !isSought && column !== plan.orders?.number);
+    const isUnwanted = edit?.isLeftOut ?? plan.withheld?.includes(column) === true;
+    const isLeftOut = isUsedUp || isOverruled || (isUnwanted && !isSought && !isOfOrders(plan, column));
     const type = knownAs(name) ? undefined : edit?.type;
     const isPlain = name === plain && type === undefined;
     return {
@@ -210,7 +217,7 @@ export const hasOption = ({ options }: Plan, wanted: string): boolean => options
 /** Says whether rows of contacts can make new ones: by their ids, or of addresses that nobody has. */
 export function canCreate(plan: Plan, schema: Schema): boolean {
   const { by } = plan;
-  return !by || isByAddress(plan) || schema.attributes.some(({ name, type }) => name === by && type === 'TEXT' && isAddress(name));
+  return !by || isByAddress(plan) || schema.attributes.some(({ name, address }) => name === by && address);
 }
 
 /** The attribute that takes the plan's tag. Undefined if the name has another use. */

@@ -13,6 +13,8 @@ function formulaText(formula: Formula): string {
   switch (formula.kind) {
     case 'calculation':
       return `${operandText(formula.x)} ${formula.sign} ${operandText(formula.y)}`;
+    case 'column':
+      return quoteName(formula.column);
     case 'joined':
       return `trim(concat(${quoteName(formula.columns[0])}, ${quoteText(formula.between)}, ${quoteName(formula.columns[1])}))`;
     case 'constant':
@@ -20,9 +22,9 @@ function formulaText(formula: Formula): string {
   }
 }
 
-function columnsIn(formula: Formula): string[] {
+export function columnsIn(formula: Formula): string[] {
   if (formula.kind === 'calculation') return [formula.x, formula.y].flatMap((operand) => ('column' in operand ? operand.column : []));
-  return formula.kind === 'joined' ? formula.columns : [];
+  return formula.kind === 'joined' ? formula.columns : formula.kind === 'column' ? [formula.column] : [];
 }
 
 function assignment({ name, column = '', formula, type, isLenient }: Field): string {
@@ -122,7 +124,9 @@ export interface Manner {
 
 function statementOf(target: string, fileName: string, mapping: string[], given: Option[], manner: Manner, where = ''): string {
   // AGAIN compares nothing, whatever was said of the rows before.
-  const kept = given.filter(({ name }) => !(manner.again && name in comparingOptions));
+  const compared = given.filter(({ name }) => !(manner.again && name in comparingOptions));
+  const seeksBy = mapping.some((entry) => /^(id|contact) BY /.test(entry));
+  const kept = compared.filter(({ name }) => seeksBy || name !== 'former_addresses');
   const options = [...kept.map(optionText), ...(manner.silent ? ['triggers = false'] : []), ...(manner.dryRun ? ['dry_run'] : [])];
   return [
     `COPY ${quoteName(target)} FROM ${quoteText(fileName)}`,

@@ -1,5 +1,15 @@
 import { useEffect, useRef, useState } from 'react';
-import { asRequestError, quoteName, useAccess, useClient, useRefresh, type Client, type RequestError, type Schema } from '../../../api';
+import {
+  asRequestError,
+  inSteps,
+  quoteName,
+  useAccess,
+  useClient,
+  useRefresh,
+  type Client,
+  type RequestError,
+  type Schema,
+} from '../../../api';
 import { resultOf, runCopy, type Copied, type Progress } from './copy';
 import { ordersOf, type OrdersFile } from './orders';
 import { newKeyOf, secondPlanOf, taggingOf, type Plan } from './plan';
@@ -32,18 +42,17 @@ export interface Load {
   second?: { plan: Plan; schema: Schema; isDone: boolean };
 }
 
-/** They are made before the first row, so that no value is ever stored without its mask, and the rows can seek by their address. */
-async function createAttributes(client: Client, { personal, plan, schema }: Job): Promise<void> {
-  for (const { name, type } of personal) {
-    await client.query(`CREATE ATTRIBUTE IF NOT EXISTS ${quoteName(name)} ${type} PERSONAL`);
-  }
+/** They run before the first row, so that no value is ever stored without its mask, and the rows can seek by their address. */
+function declarationsOf({ personal, plan, schema }: Job): string[] {
   const key = newKeyOf(plan, schema);
-  if (key !== undefined && personal.every(({ name }) => name !== key)) {
-    await client.query(`CREATE ATTRIBUTE IF NOT EXISTS ${quoteName(key)} TEXT`);
-  }
+  const isKeyPlain = key !== undefined && personal.every(({ name }) => name !== key);
+  return [
+    ...personal.map(({ name, type }) => `${quoteName(name)} ${type} PERSONAL`),
+    ...(isKeyPlain ? [`${quoteName(key)} TEXT`] : []),
+  ].map((attribute) => `CREATE ATTRIBUTE IF NOT EXISTS ${attribute}`);
 }
 
-/** Stores the orders, unless that would do anything but add events. */
+/** Stores the orders, unless that would do anything but add events, or correct those of corrected lines. */
 async function storeOrders(client: Client, { file, plan, number }: OrdersFile, mayDefine: boolean, signal: AbortSignal) {
   if (mayDefine) {
     const id = quoteName(number.name);
@@ -87,16 +96,26 @@ export function useLoad(file: File) {
     const statement = copyStatement(file.name, job.plan, job.schema, job.manner);
     const update = (news: Partial<Load>) => setLoad((before) => before && { ...before, ...news });
     setLoad({ job, statement, state: 'loading' });
-    try {
-      await createAttributes(client, job);
+    let hasCorrected = false;
+    const loadRows = async () => {
       const { result, error } = await runCopy(client, statement, file, { signal, onProgress: (progress) => update({ progress }) });
       update({ result });
       if (error) throw error;
+      hasCorrected = !!result.compared?.replaced;
       if (job.isRemembered) remember(client.base, file.name, job.plan);
+    };
+    const finish = async () => {
       update({ second: await giveTag(client, file, job, signal) });
       if (job.plan.orders) update({ state: 'grouping' });
-      const orders = await ordersOf(client, job.plan, job.schema, signal);
+      const orders = await ordersOf(client, job.plan, job.schema, hasCorrected, signal);
       update({ orders: orders && { ...orders, result: await storeOrders(client, orders, mayDefine, signal) }, state: 'done' });
+    };
+    try {
+      await inSteps([
+        ...declarationsOf(job).map((declaration) => ({ run: () => client.query(declaration), done: 'new attributes are created' })),
+        { run: loadRows, done: 'the rows are loaded' },
+        { run: finish, done: 'their tag or their orders are stored' },
+      ]);
     } catch (thrown) {
       update(signal.aborted ? { state: 'cancelled' } : { state: 'failed', error: asRequestError(thrown) });
     }

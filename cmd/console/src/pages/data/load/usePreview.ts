@@ -6,8 +6,10 @@ import { questionsOf, useAsking, withAgreements, type Asking } from './asking';
 import { runCopy, type Outcome, type Progress } from './copy';
 import { guessPlan, type Sample, type Surroundings } from './guess';
 import { preview, type Previewed } from './key';
-import { isOfLayout, withOption, type Option } from './options';
-import type { Plan } from './plan';
+import { isOfCells, isOfLayout, isOfReading, withOption, type Option } from './options';
+import { summedOf } from './orders';
+import { hasAddresses, isPersonalInEvents } from './personal';
+import { fieldsOf, type Plan } from './plan';
 import { recall } from './remembered';
 import { isHeader, readSample } from './sample';
 
@@ -20,6 +22,16 @@ export function useSurroundings(schema: Schema): Surroundings {
   return { schema, mayGroup: useAccess().can('read', 'export') };
 }
 
+export const useMayMark = (): boolean => useAccess().can('define', 'personal');
+
+function withheldOf(plan: Plan, sample: Sample, schema: Schema, mayMark: boolean): string[] {
+  if (plan.event !== null) return plan.columns.filter((column) => isPersonalInEvents(sample, column, plan.contact));
+  const added = mayMark
+    ? []
+    : fieldsOf(plan, schema).flatMap(({ column, known }) => (known || column === plan.contact ? [] : (column ?? [])));
+  return added.filter((column) => hasAddresses(sample, column));
+}
+
 export interface Planning {
   /** Undefined until the file's first rows have been read. */
   sample?: Sample;
@@ -27,6 +39,8 @@ export interface Planning {
   setPlan: (plan: Plan) => void;
   /** The file whose answers the plan began with. */
   earlierFile?: string;
+  /** That file had not quite the same columns. */
+  isEarlierAlike?: boolean;
   startAfresh: () => void;
   channels: Channel[];
   asking: Asking;
@@ -54,11 +68,13 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
   const { base } = useClient();
   const [progress, setProgress] = useState<Progress>();
   const mayFindBy = useMayFindBy();
+  const mayMark = useMayMark();
   const surroundings = useSurroundings(schema);
 
   const layout = chosenOptions.filter(isOfLayout);
-  const sampled = useRemote(isPaused ? null : JSON.stringify([file.name, layout]), (client, signal) =>
-    readSample(client, file, layout, signal),
+  const ofSample = chosenOptions.filter((option) => isOfReading(option) && !isOfCells(option));
+  const sampled = useRemote(isPaused ? null : JSON.stringify([file.name, ofSample]), (client, signal) =>
+    readSample(client, file, ofSample, signal),
   );
   const known = useRemote(isPaused ? null : JSON.stringify(schema.attributes), (client, signal) =>
     loadAddressing(client, schema, mayFindBy, signal),
@@ -66,7 +82,7 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
   const sample = sampled.pending ? undefined : sampled.data;
   const addressing = known.pending ? undefined : known.data;
   const channels = addressing?.channels ?? [];
-  const earlier = sample && !isAfresh ? recall(base, sample, schema) : undefined;
+  const earlier = sample && !isAfresh ? recall(base, sample, surroundings) : undefined;
   // Another sheet or separator gives other columns, of which the edits say nothing.
   const kept = JSON.stringify(edited?.columns) === JSON.stringify(sample?.columns) ? edited : undefined;
   const answered = earlier && !kept ? chosenOptions.reduce(withOption, earlier.plan.options) : chosenOptions;
@@ -79,7 +95,8 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
     setChosenOptions(isTakenBack ? [...changed, { name: 'header', value: 'true' }] : changed.filter((option) => !isFound(option)));
   };
   const begun = sample && { ...(kept ?? earlier?.plan ?? guessPlan(sample, surroundings)), options };
-  const addressed = begun && addressing && withAddress(begun, sample, addressing, schema, mayFindBy);
+  const found = begun && addressing && withAddress(begun, sample, addressing, schema, mayFindBy);
+  const addressed = found && { ...found, withheld: withheldOf(found, sample, schema, mayMark) };
   const questions = addressed ? questionsOf(addressed, channels, schema) : [];
   const plan = addressed && withAgreements(addressed, questions);
   const asking = useAsking({ file, plan, sample, schema, channels, questions });
@@ -91,9 +108,10 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
   const inputs = plan ? JSON.stringify([plan, schema.attributes, schema.event_types, answers]) : null;
   const tried = useRemote(inputs, async (client, signal) => {
     const runs = new Map<string, Promise<Outcome>>();
+    const summed = plan && sample && summedOf(plan, sample, schema);
     const run = (statement: string) => {
       setProgress(undefined);
-      const outcome = runs.get(statement) ?? runCopy(client, statement, file, { signal, onProgress: setProgress });
+      const outcome = runs.get(statement) ?? runCopy(client, statement, file, { signal, onProgress: setProgress, ...summed });
       runs.set(statement, outcome);
       return outcome;
     };
@@ -109,6 +127,7 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
       choose(changed.options);
     },
     earlierFile: earlier?.fileName,
+    isEarlierAlike: earlier?.isAlike,
     startAfresh: () => {
       setAfresh(true);
       setEdited(undefined);

@@ -1,10 +1,8 @@
 // Says what the server tells of a file without the words of statements.
 import type { Schemas } from '../../../api';
 import { sentence } from '../../../ui/format';
-import { typeInWords, withTypesInWords } from '../types';
+import { typeInWords } from '../types';
 import type { Formula, Operand } from './plan';
-
-export const messageInWords = (message: string): string => sentence(withTypesInWords(message));
 
 /** What the page shows in the table of columns. */
 const shownElsewhere = ['new_columns', 'renamed_columns'];
@@ -13,7 +11,7 @@ export const isWorthSaying = ({ code = '' }: Schemas['ProtocolRemark']): boolean
 
 /** Says why a column has its type. */
 export function remarkInWords({ note = '', type, new: isNew }: Schemas['ProtocolCopiedColumn']): string {
-  return messageInWords(isNew && type === 'TEXT' ? `kept as text: ${note}` : note);
+  return sentence(isNew && type === 'TEXT' ? `kept as text: ${note}` : note);
 }
 
 const causes: Record<string, string | undefined> = {
@@ -28,7 +26,7 @@ const causes: Record<string, string | undefined> = {
 export function reasonInWords({ reason, examples = [] }: Schemas['ProtocolRejectedRows']): string {
   const { code = '', type = '', problem, reason: ofFirst } = examples[0] ?? {};
   if (code === 'wrong_type') return `The value does not fit the type “${typeInWords(type)}”`;
-  return causes[code] ?? messageInWords(problem ?? ofFirst ?? reason).replace(/\.$/, '');
+  return causes[code] ?? sentence(problem ?? ofFirst ?? reason).replace(/\.$/, '');
 }
 
 const signs = { '*': '×', '/': '÷', '+': '+', '-': '−' };
@@ -39,6 +37,8 @@ export function formulaInWords(formula: Formula): string {
   switch (formula.kind) {
     case 'calculation':
       return `${shown(formula.x)} ${signs[formula.sign]} ${shown(formula.y)}`;
+    case 'column':
+      return formula.column;
     case 'joined':
       return formula.columns.join(' and ');
     case 'constant':
