@@ -2,20 +2,7 @@
 import type { Page } from '@playwright/test';
 import { records } from '../src/api';
 import { createBase, dropIfThere, expect, expectAccessible, logInWithNewToken, screenshots, settled } from './harness';
-import {
-  addCondition,
-  button,
-  expectSoon,
-  field,
-  guard,
-  hoursAgo,
-  mailChannel,
-  people,
-  region,
-  start,
-  test,
-  type Receiver,
-} from './mailing';
+import { button, expectSoon, field, guard, hoursAgo, mailChannel, people, region, start, test, type Receiver } from './mailing';
 import { cellsOf, choose } from './reading';
 
 const slow = { tag: '@slow' };
@@ -45,7 +32,7 @@ test('a flow goes on by SMS, and its page and the timelines say who got what', a
     "UPSERT CONTACT 'stops' SET phone = '+493'",
     'CREATE EVENT cart (batch TEXT) ID batch',
     'CREATE EVENT open (campaign TEXT) WITH (role = opened)',
-    "TRACK open FOR 'opens'",
+    "TRACK open FOR 'silent' AT now() - 1d",
     ...channels(receiver),
     "UNSUBSCRIBE CONTACT 'stops' FROM sms",
   );
@@ -55,11 +42,19 @@ test('a flow goes on by SMS, and its page and the timelines say who got what', a
   await button(page, 'Add a step').click();
   await choose(page, 'Unit of Wait before step 2', 'seconds');
   await choose(page, 'Channel of step 2', 'sms');
-  await addCondition(page, 'Step 2', 'Did not do Open');
+  await guard(page, 'has not opened or clicked').check();
   await expectAccessible(page);
   await screenshots(page, 'sms-step');
   await start(page);
+  // The text messages wait for their hours, so the open comes between the steps however slow the machine is.
+  const closedAt = (new Date().getUTCHours() + 12) % 24;
+  await client.query(
+    `ALTER CHANNEL sms SET (hours = '${['00', '30'].map((minute) => `${String(closedAt).padStart(2, '0')}:${minute}`).join('-')}')`,
+  );
   await client.query("TRACK cart FOR contacts WHERE TRUE ID 'all'");
+  await expectSoon(async () => records(await client.query('SHOW TRIGGERS'))[0]?.waiting_for, 'hours 4');
+  await client.query("TRACK open FOR 'opens'");
+  await client.query('ALTER CHANNEL sms UNSET (hours)');
   const mails = ['nophone', 'opens', 'silent', 'stops'].map((id) => `mail ${id}@mail.example`);
   await expectSoon(() => arrived(receiver), [...mails, 'sms +491']);
   await expect(page.getByRole('list', { name: 'Steps' })).toContainText(/Step 1 by mail.*Step 2 by sms/);
@@ -76,6 +71,7 @@ test('a flow goes on by SMS, and its page and the timelines say who got what', a
 
   await page.getByRole('link', { name: 'Edit' }).click();
   await expect(page.getByRole('button', { name: 'sms Channel of step 2' })).toBeVisible();
+  await expect(guard(page, 'has not opened or clicked')).toBeChecked();
   await expect(button(page, 'Review the change')).toBeDisabled();
   await page.goto('/#/contacts/stops?base=outcomes');
   await expect(page.getByRole('table', { name: 'Timeline' }).getByRole('row').nth(1)).toContainText(

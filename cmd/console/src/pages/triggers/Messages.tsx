@@ -41,7 +41,11 @@ export const time = (title: string, column: string): TableColumn<Row> => ({
 
 /** The step of a message, with its channel if the steps differ in that. There is no column for a trigger without steps. */
 export function stepColumns(definition: Definition): TableColumn<Row>[] {
-  const cell = ({ step }: Row) => <Plain>{textOf(step) + byChannel(definition, Number(step))}</Plain>;
+  const cell = ({ step }: Row) => (
+    <span className="nowrap">
+      <Plain>{textOf(step) + byChannel(definition, Number(step))}</Plain>
+    </span>
+  );
   return definition.steps.length > 0 ? [{ title: 'Step', cell }] : [];
 }
 

@@ -67,7 +67,7 @@ function Differences({ before, after }: { before: Draft; after: Draft }) {
     differs(({ on, conditions }) => whereOf(on, conditions)) && 'Its conditions change, also for what waits',
     ...old.filter((words) => !next.includes(words)).map((words) => `No longer: ${words}`),
     ...next.filter((words) => !old.includes(words)).map((words) => `New: ${words}`),
-    differs(({ steps, on }) => steps.map((step) => stepText(step, on))) && 'Its later steps change',
+    differs((draft) => draft.steps.map((step) => stepText(step, draft))) && 'Its later steps change',
     differs(({ url }) => url.trim()) && 'It sends to another address',
     differs(({ fields }) => fields) && 'It sends other data',
     differs(({ split, on }) => split && splitField(split, on)) && (after.split ? 'It splits into versions anew' : 'It sends one version'),

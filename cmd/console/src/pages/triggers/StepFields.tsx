@@ -4,13 +4,15 @@ import { Code } from '../../mail/Code';
 import { ConditionRows } from '../../mail/ConditionRows';
 import { none } from '../../mail/GuardSwitch';
 import { DurationInput, RemoveButton, including, type Editing } from '../../mail/inputs';
+import { useRoles, withRole } from '../../mail/roles';
 import { unquote } from '../../mail/text';
-import { Button, Card, Notice, Select, href } from '../../ui';
+import { Button, Card, Checkbox, Notice, Select, href } from '../../ui';
 import { newStep, type StepDraft } from './steps';
 
 /** `first` is the channel of the trigger itself. */
 export function StepFields({ first, value: steps, onChange }: Editing<StepDraft[]> & { first: Channel | undefined }) {
   const others = (useChannels().data ?? []).filter(({ name }) => name !== first?.name);
+  const reactions = [...new Set(withRole(useRoles().data, 'opened', 'clicked').map(({ selector }) => selector))];
   const add = (
     <Button onPress={() => onChange([...steps, newStep()])}>
       <Plus /> Add a step
@@ -40,6 +42,14 @@ export function StepFields({ first, value: steps, onChange }: Editing<StepDraft[
               value={step.channel}
               onChange={(channel) => onChange(steps.with(i, { ...step, channel }))}
             />
+          )}
+          {!step.where && (reactions.length > 0 || Boolean(step.skippedBy?.length)) && (
+            <Checkbox
+              isSelected={Boolean(step.skippedBy?.length)}
+              onChange={(isOn) => onChange(steps.with(i, { ...step, skippedBy: isOn ? reactions : [] }))}
+            >
+              Only if the contact has not opened or clicked since the message before
+            </Checkbox>
           )}
           {step.where ? (
             <Code text={step.where} instead="It has a condition that was written as code, which stays as it is." />

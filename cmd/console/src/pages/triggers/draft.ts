@@ -1,7 +1,7 @@
 // A trigger while it is edited, and the statement that saves it.
 import { quoteName, quoteText, type Params } from '../../api';
 import { write } from '../../builder/model/write';
-import { millisecondsOf, problemsOfGuards } from '../../mail/guards';
+import { millisecondsOf, problemsOfGuards, titles } from '../../mail/guards';
 import { assignments, changed, clause, removed, type Options } from '../../mail/options';
 import { areFinished } from '../../mail/rows';
 import type { OnEvent, OnSegment } from '../../mail/triggers';
@@ -70,6 +70,9 @@ export function problemsOf(draft: Draft, needsUrl: boolean): string[] {
     split !== undefined &&
       options.body?.includes('{version') === false &&
       'Put {version} into your own body, or the receiver cannot tell the versions apart.',
+    !draft.options.record &&
+      draft.steps.some(({ skippedBy }) => skippedBy?.length) &&
+      `A step asks for a reaction to the message before, so switch on “${titles.record}”.`,
     !draft.steps.every(({ after }) => millisecondsOf(after) > 0) && 'Say how long each step waits.',
     (needsUrl || url !== '') &&
       draft.sameReceiverAs === undefined &&
@@ -87,7 +90,7 @@ function sourceOf({ on, conditions }: Draft): string {
   return `ON EVENT ${quoteName(on.event)}${on.alias && ` AS ${on.alias}`}${on.due && ` AFTER ${on.due}`}${where && ` WHERE ${where}`}`;
 }
 
-const stepsOf = ({ steps, on }: Draft) => steps.map((step) => stepText(step, on));
+const stepsOf = (draft: Draft) => draft.steps.map((step) => stepText(step, draft));
 
 export function fieldsOf({ fields, on, split }: Draft): string[] {
   const version = split && splitField(split, on);

@@ -19,7 +19,7 @@ export async function openDraft(client: Client, definition: Definition, signal: 
     isUnchecked: true,
     conditions: on.kind === 'event' ? await readConditions(client, on, signal) : noConditions(),
     headers: definition.headers.map((header) => ({ name: header, value: '', isStored: true })),
-    steps: await Promise.all(definition.steps.map((step) => openStep(client, step, on, signal))),
+    steps: await Promise.all(definition.steps.map((step) => openStep(client, step, definition, signal))),
   };
   const split = splitIn(fields);
   if (!split) return draft;

@@ -32,5 +32,5 @@ export function recordDeclarations({ record, record_holdout }: Partial<Options>,
 }
 
 /** What stands behind DID for the recorded messages of a trigger. */
-export const mailsOf = ({ name, options }: Definition, ...tests: string[]): string =>
+export const mailsOf = ({ name, options }: Pick<Definition, 'name' | 'options'>, ...tests: string[]): string =>
   `${options.record}[${[`trigger = ${quoteText(name)}`, ...tests].join(' AND ')}]`;

@@ -3,13 +3,16 @@ import type { Client } from '../../api';
 import * as blank from '../../builder/model/blank';
 import type { Group } from '../../builder/model/draft';
 import { conditionOf, rowsOf } from '../../mail/rows';
-import { unquote } from '../../mail/text';
+import { allOf, namePattern, outline, terms, unquote } from '../../mail/text';
 import type { Definition, Step } from '../../mail/triggers';
 import { contactConditionOf } from './conditions';
+import { mailsOf } from './record';
 
 /** Its `where` is a condition about the event, which rows cannot hold and which is kept as it is. */
 export interface StepDraft extends Step {
   rows: Group;
+  /** What stands behind DID for the reactions to the message before that make the contact skip the step. */
+  skippedBy?: string[];
 }
 
 export const newStep = (): StepDraft => ({ after: '1d', where: '', rows: blank.group() });
@@ -17,14 +20,31 @@ export const newStep = (): StepDraft => ({ after: '1d', where: '', rows: blank.g
 export const contactConditionOfStep = ({ where }: Step, on: Definition['on']): string | undefined =>
   on.kind === 'event' ? contactConditionOf(where) : where;
 
-export async function openStep(client: Client, step: Step, on: Definition['on'], signal: AbortSignal): Promise<StepDraft> {
-  const condition = contactConditionOfStep(step, on);
-  return condition ? { ...step, where: '', rows: await rowsOf(client, condition, signal) } : { ...step, rows: blank.group() };
+type Flow = Pick<Definition, 'name' | 'on' | 'options'>;
+
+const sinceMessage = new RegExp(String.raw` SINCE last\((${namePattern})\[trigger = ('.*')\]\)\.time$`, 'su');
+
+/** Returns the reaction that a term rules out since the flow's last message, if it is such a term. */
+function reactionIn(term: string, { name, options }: Flow): string | undefined {
+  const [since = '', record = '', trigger = ''] = sinceMessage.exec(term) ?? [];
+  const head = term.slice(0, -since.length);
+  const isOfFlow = since !== '' && unquote(record) === unquote(options.record ?? '') && unquote(trigger) === name;
+  return isOfFlow && /^DID NOT \S+$/.test(outline(head)) ? head.slice('DID NOT '.length) : undefined;
 }
 
-export function stepText({ after, where, rows, channel }: StepDraft, on: Definition['on']): string {
-  const ofContact = conditionOf(rows);
-  const condition = where || (ofContact && on.kind === 'event' ? `contact IN (${ofContact})` : ofContact);
+export async function openStep(client: Client, step: Step, flow: Flow, signal: AbortSignal): Promise<StepDraft> {
+  const condition = contactConditionOfStep(step, flow.on);
+  if (!condition) return { ...step, rows: blank.group() };
+  const skippedBy = terms(condition).flatMap((term) => reactionIn(term, flow) ?? []);
+  const others = skippedBy.length > 0 ? allOf(terms(condition).filter((term) => !reactionIn(term, flow))) : condition;
+  return { ...step, where: '', skippedBy, rows: await rowsOf(client, others, signal) };
+}
+
+export function stepText({ after, where, rows, channel, skippedBy = [] }: StepDraft, flow: Flow): string {
+  // A window of the step's own wait would lose the reaction while the step waits for its sending hours.
+  const silence = skippedBy.map((reaction) => `DID NOT ${reaction} SINCE last(${mailsOf({ ...flow, name: flow.name.trim() })}).time`);
+  const ofContact = [conditionOf(rows), ...silence].filter(Boolean).join(' AND ');
+  const condition = where || (ofContact && flow.on.kind === 'event' ? `contact IN (${ofContact})` : ofContact);
   return `THEN AFTER ${after}${condition && ` WHERE (${condition})`}${channel ? ` WITH (channel = ${channel})` : ''}`;
 }
 

@@ -8,8 +8,9 @@ export function useDryRun(write: Write | undefined): Remote<Answer> {
   );
 }
 
-/** The server tries no trigger that records as an event type which is not made yet. */
+/** The server tries no trigger that records as an event type which is not made yet, or whose steps read that. */
 export const recording = (draft: Draft, { record, record_holdout }: Options): Draft => ({
   ...draft,
+  steps: draft.steps.map((step) => (record === draft.options.record ? step : { ...step, skippedBy: [] })),
   options: withOptions(draft.options, { record, record_holdout: draft.options.holdout && record_holdout }),
 });
