@@ -7,7 +7,6 @@ import (
 
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/change"
 )
@@ -67,7 +66,7 @@ func (t *mappedBatch) byFormerAddress(row int, m Match) Match {
 		case ast.FormerAddressesOther:
 			return m
 		default:
-			t.askAboutFormerAddress(row, givenUp)
+			t.askAboutFormerAddress(row)
 			return Match{}
 		}
 	}
@@ -78,7 +77,7 @@ func (t *mappedBatch) byFormerAddress(row int, m Match) Match {
 	return Match{ID: holder.ID, Several: several}
 }
 
-func (t *mappedBatch) askAboutFormerAddress(row int, givenUp int64) {
+func (t *mappedBatch) askAboutFormerAddress(row int) {
 	if _, isBad := t.bad[row]; isBad {
 		return
 	}
@@ -94,11 +93,8 @@ func (t *mappedBatch) askAboutFormerAddress(row int, givenUp int64) {
 	if len(q.Rows) < diag.MaxQuestionRows {
 		q.Rows = append(q.Rows, t.b.Line[row])
 	}
-	const reason = "a contact had %s %s until %s, and has another now; the row may be that person's or somebody else's"
-	t.bad[row] = badCell{
-		column: t.columnOf(t.m.id), question: q,
-		reason: fmt.Sprintf(reason, t.keyLabel(t.m.id), scalar.Quote(string(t.ids.Text(row))), calendar.FormatTimestamp(givenUp)),
-	}
+	reason := scalar.Quote(string(t.ids.Text(row))) + " is an address that a contact has given up; the row may be that person's or somebody else's"
+	t.bad[row] = badCell{column: t.columnOf(t.m.id), reason: reason, question: q}
 }
 
 // keepPresentAddresses keeps the rows that a former address has matched from writing it back.
