@@ -67,7 +67,7 @@ test('a user logs in, keeps no password, and logs in again where the work was', 
 
     await page.goto(`${server.url}/#/data/events`);
     await logIn('not the password');
-    await expect(page.getByRole('alert')).toContainText('are wrong');
+    await expect(page.getByRole('alert')).toContainText('This login does not work');
     await expectAccessible(page);
     await screenshots(page, 'login');
     await logIn('pässword one');

@@ -36,7 +36,8 @@ test('from an empty server, a file of order lines becomes contacts, orders and r
     await screenshots(page, 'retail-contacts');
     await button('Keep each row as an event').click();
 
-    await expect(page.locator('dt + dd')).toHaveText([`${lines}`, `${contacts}`, `${rejected}`]);
+    const sum = formatNumber((want.revenue.reduce((all, [, thousandths]) => all + thousandths, 0) / 1000).toFixed(2));
+    await expect(page.locator('dt + dd')).toHaveText([`${lines}`, `${contacts}`, `${rejected}`, sum]);
     expect(await cellsOf(page, 'Rows that are left out')).toEqual([
       ['The row names no contact', 'CustomerID', expect.any(String), rejected],
     ]);
