@@ -21,6 +21,8 @@ var (
 	}, "|"))
 	// proposal matches the declaration that nearly every repeated load proposes. To list it as intended would hide all other notes.
 	proposal = regexp.MustCompile(`(?m)^ *` + proposalText + `\n|,"` + proposalText + `"|"` + proposalText + `",|^"rows":"\w+"\n`)
+	// restated matches the fields that repeat the message and the hint of an error or a warning, which are compared themselves.
+	restated = regexp.MustCompile(`,"(plain|advice)":\{(,?"\w+":"(\\.|[^"\\])*")+\}`)
 	// eventCache matches the row of SHOW STORAGE that is there once live segments have filled their cache in the background.
 	eventCache = regexp.MustCompile(`(?m)^\w+,live segments,events by contact,\d+\n`)
 	// clockTime matches a time of day with parts of a second. Examples write none, so it comes from the clock.
@@ -33,6 +35,7 @@ var (
 func (in *instance) mask(text string) string {
 	text = strings.ReplaceAll(text, in.dir, "…")
 	text = proposal.ReplaceAllString(text, "")
+	text = restated.ReplaceAllString(text, "")
 	text = eventCache.ReplaceAllString(text, "")
 	return in.maskClock(perRun.ReplaceAllString(text, "…"))
 }

@@ -151,6 +151,13 @@ func TestMaskKeepsValues(t *testing.T) {
 	}
 }
 
+func TestMaskKeepsTheMessageOfAnError(t *testing.T) {
+	in := instance{dir: "/d"}
+	if got := in.mask(`{"message":"a","plain":{"message":"\"b\"}","hint":"c"},"hint":"d"}`); got != `{"message":"a","hint":"d"}` {
+		t.Error(got)
+	}
+}
+
 func TestUploadThatFailsWithStatus200(t *testing.T) {
 	got, err := uploadOutcome(`{"progress":{"rows":1}}` + "\n" + `{"result":{"stored":1},"error":{"code":"INVALID","message":"no"}}` + "\n")
 	if want := (outcome{status: "error INVALID", answer: "\"stored\":1\n", message: "no"}); err != nil || !reflect.DeepEqual(got, want) {
