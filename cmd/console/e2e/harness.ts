@@ -63,7 +63,7 @@ async function seriousFaults(page: Page): Promise<string[]> {
     .analyze();
   const serious = violations.filter(({ impact }) => impact === 'serious' || impact === 'critical');
   // An option is named by its label alone. axe takes the note below that for a part of the label.
-  const isNoteOfOption = (id: string, html: string) => id === 'label-content-name-mismatch' && html.includes('class="option offer"');
+  const isNoteOfOption = (id: string, html: string) => id === 'label-content-name-mismatch' && /class="option offer[" ]/.test(html);
   return serious.flatMap(({ id, nodes }) =>
     nodes.filter(({ html }) => !isNoteOfOption(id, html)).map((node) => `${id}: ${node.html}: ${node.failureSummary}`),
   );
