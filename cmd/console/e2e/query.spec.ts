@@ -73,6 +73,44 @@ test('times are drawn as lines', { tag: '@slow' }, async ({ page }) => {
   await screenshots(page, 'query-chart');
 });
 
+test('a download does not run a write again', async ({ page }) => {
+  await client.query("UPSERT CONTACT 'scored' SET score = -20");
+  await page.goto('/#/query?base=querying');
+  await run(page, "UPDATE contacts SET score = score + 10 WHERE id = 'scored' RETURNING id, score");
+  const files: string[] = [];
+  for (const name of [/^CSV for spreadsheets/, /^JSON/]) {
+    await page.getByRole('button', { name: 'Download', exact: true }).click();
+    const [file] = await Promise.all([page.waitForEvent('download'), page.getByRole('menuitem', { name }).click()]);
+    files.push(await readFile(await file.path(), 'utf8'));
+  }
+  expect(files).toEqual(['\ufeffid,score\r\nscored,-10\r\n', expect.stringContaining('"rows":[["scored",-10]]')]);
+  await page.reload();
+  await expect(editor(page)).toContainText('UPDATE contacts');
+  expect((await client.query("SELECT score FROM contacts WHERE id = 'scored'")).rows).toEqual([['-10']]);
+  await page.setViewportSize({ width: 390, height: 800 });
+  expect((await editor(page).boundingBox())?.width).toBeGreaterThan(250);
+});
+
+test('a chart has every day, bars below zero, and names for years and for no value', { tag: '@slow' }, async ({ page }) => {
+  const base = await createBase('charted', 'CREATE EVENT sale (amount INT, shop TEXT)');
+  await base.query("TRACK sale FOR 'a' AT '2026-03-03' (amount = 30, shop = 'north')");
+  await base.query("TRACK sale FOR 'a' AT '2026-03-06' (amount = -10)");
+  const chart = async (groups: string) => {
+    await page.goto(linkTo('charted', `SELECT ${groups}, sum(amount) AS total FROM sale GROUP BY ALL ORDER BY total`));
+    await page.reload();
+    await page.getByRole('tab', { name: 'Chart' }).click();
+  };
+  await chart("date_trunc('day', time)");
+  await expect.poll(async () => (await cellsOf(page, 'total')).map(([, total]) => total)).toEqual(['30', '–', '–', '-10']);
+  await screenshots(page, 'query-days');
+  await chart('year(time), shop');
+  await expect.poll(async () => (await cellsOf(page, 'total')).map(([label]) => label)).toEqual(['2026 · No value', '2026 · north']);
+  const [below, above] = await Promise.all([0, 1].map((i) => page.locator('.bars .fill').nth(i).boundingBox()));
+  expect((below?.x ?? 0) + (below?.width ?? 0)).toBeCloseTo(above?.x ?? NaN, 0);
+  expect((above?.width ?? 0) / (below?.width ?? 0)).toBeCloseTo(3, 1);
+  await screenshots(page, 'query-bars');
+});
+
 test('a link does not run a statement that changes something', async ({ page }) => {
   await client.query("UPSERT CONTACT 'linked'");
   await page.goto(linkTo('querying', "/* SELECT */ DELETE CONTACT 'linked'"));

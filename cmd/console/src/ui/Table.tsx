@@ -1,7 +1,7 @@
 import { useState, type ReactNode } from 'react';
 import { isNumeric, useZone, type Answer, type Cell } from '../api';
 import { Button } from './Button';
-import { formatCell, formatNumber, visible } from './format';
+import { areYears, formatCell, formatNumber, visible } from './format';
 
 export interface TableColumn<Row> {
   title: string;
@@ -66,10 +66,13 @@ export function Value({ cell, type }: { cell: Cell | undefined; type: string }) 
 /** Any answer as a table. The titles of times name their zone. */
 export function AnswerTable({ label, answer }: { label: string; answer: Pick<Answer, 'columns' | 'rows'> }) {
   const zone = useZone();
-  const columns = answer.columns.map(({ name, type }, i) => ({
-    title: type === 'TIMESTAMP' ? `${name} (${zone})` : name,
-    numeric: isNumeric(type),
-    cell: (row: Cell[]) => <Value cell={row[i]} type={type} />,
-  }));
+  const columns = answer.columns.map(({ name, type }, i) => {
+    const shownAs = areYears(answer, i) ? 'TEXT' : type;
+    return {
+      title: type === 'TIMESTAMP' ? `${name} (${zone})` : name,
+      numeric: isNumeric(type),
+      cell: (row: Cell[]) => <Value cell={row[i]} type={shownAs} />,
+    };
+  });
   return <Table label={label} columns={columns} rows={answer.rows} />;
 }

@@ -2,8 +2,8 @@
 
 export interface Sheet {
   head: string[];
-  /** So many of the first columns are texts. The others are numbers. */
-  texts: number;
+  /** So many of the first columns are texts, or those that are true here. The others are numbers. */
+  texts: number | boolean[];
   rows: (string | number | null)[][];
 }
 
@@ -17,13 +17,14 @@ const quoted = (text: string) => (/[",;\t\r\n]/.test(text) ? `"${text.replaceAll
 
 /** With `decimalComma` the fields are separated by semicolons, as spreadsheets expect where numbers have a comma. */
 export function csvOf({ head, texts, rows }: Sheet, decimalComma = false): string {
-  const field = (value: string | number | null, isText: boolean) => {
+  const field = (value: string | number | null, asText: boolean) => {
     const text = String(value ?? '');
     if (losesDigits(text)) return quoted(`="${text}"`);
-    if (isText || Number.isNaN(Number(text))) return quoted(harmless(text));
+    if (asText || Number.isNaN(Number(text))) return quoted(harmless(text));
     return decimalComma ? text.replace('.', ',') : text;
   };
-  const lines = [head.map((title) => field(title, true)), ...rows.map((row) => row.map((value, i) => field(value, i < texts)))];
+  const isText = (column: number) => (Array.isArray(texts) ? texts[column] !== false : column < texts);
+  const lines = [head.map((title) => field(title, true)), ...rows.map((row) => row.map((value, i) => field(value, isText(i))))];
   // The mark at the start tells Excel that this is UTF-8.
   return `\ufeff${lines.map((line) => `${line.join(decimalComma ? ';' : ',')}\r\n`).join('')}`;
 }

@@ -1,8 +1,14 @@
-import { isNumeric, type Cell } from '../api';
+import { isNumeric, type Answer, type Cell } from '../api';
 
 /** Groups the digits of a number. A text keeps all of them. */
 export function formatNumber(value: string | number): string {
   return String(value).replace(/^-?\d+/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ','));
+}
+
+/** Says whether the whole numbers of a column may all be years, whose digits nobody groups. */
+export function areYears({ columns, rows }: Pick<Answer, 'columns' | 'rows'>, index: number): boolean {
+  const cells = rows.map((row) => row[index]).filter((cell) => cell !== null);
+  return columns[index]?.type === 'INT' && cells.length > 0 && cells.every((cell) => Number(cell) >= 1900 && Number(cell) <= 2100);
 }
 
 /** Writes a count with its noun: 1 contact, 1,200 contacts. */

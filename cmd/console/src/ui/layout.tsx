@@ -109,13 +109,29 @@ export function Figures({ figures }: { figures: { label: string; value: string; 
   );
 }
 
+interface BarProps {
+  share: number;
+  mark?: number;
+  /** Where the bar begins, as a share of the width. A negative share goes to the left of it. */
+  zero?: number;
+}
+
+/** Returns what places a value's bar on a scale that has all of some values, and 0. */
+export function barScale(values: number[]): (value: number) => Required<Omit<BarProps, 'mark'>> {
+  const known = values.filter(Number.isFinite);
+  const [least, most] = [Math.min(0, ...known), Math.max(0, ...known)];
+  return (value) => ({ share: value / (most - least), zero: -least / (most - least) || 0 });
+}
+
 /** Draws a share of 1, and another to compare it with. The number must stand beside it. */
-export function Bar({ share, mark }: { share: number; mark?: number }) {
+export function Bar({ share, mark, zero = 0 }: BarProps) {
   const percent = (part: number) => `${Math.min(1, Math.max(0, part || 0)) * 100}%`;
   return (
     <span className="bar" aria-hidden>
-      {share > 0 && <span className="fill" style={{ width: percent(share) }} />}
-      {mark !== undefined && <span className="mark" style={{ left: percent(mark) }} />}
+      {share > 0 && <span className="fill" style={{ marginLeft: percent(zero), width: percent(share) }} />}
+      {share < 0 && zero > 0 && <span className="fill below" style={{ marginLeft: percent(zero + share), width: percent(-share) }} />}
+      {zero > 0 && <span className="zero" style={{ left: percent(zero) }} />}
+      {mark !== undefined && <span className="mark" style={{ left: percent(zero + mark) }} />}
     </span>
   );
 }

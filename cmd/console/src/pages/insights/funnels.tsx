@@ -2,7 +2,7 @@
 import { numberOf, records, textOf } from '../../api';
 import { Plain, Table, formatCount, formatDuration, formatNumber, formatShare, type TableColumn } from '../../ui';
 import { Funnel, Trend } from '../../ui/charts';
-import { inPeriod, inRange } from './calendar';
+import { inPeriod, inRange, periodsIn, type Grain } from './calendar';
 import { Contacts, nothingFits, type Drawn } from './InsightView';
 import { sequenceOf, type Sequence } from './sequence';
 import { partOf, whole, type Part, type Split } from './split';
@@ -79,13 +79,13 @@ function Groups({ question: { steps, split }, groups }: { question: Question; gr
   return <Table label="Groups" columns={columns} rows={groups} />;
 }
 
-/** `groups` are periods, the latest first. */
-function OverTime({ groups }: { groups: Counted[] }) {
-  const periods = groups.toReversed();
-  const values = periods.map(({ conversion }) => (conversion === null ? null : (100 * conversion).toFixed(1)));
-  return (
-    <Trend label="Conversion over time" x={periods.map(({ part }) => part.label)} series={[{ name: 'First to last step, in %', values }]} />
-  );
+/** `groups` are periods, the latest first. One in which nobody began is a gap. */
+function OverTime({ groups, grain }: { groups: Counted[]; grain: Grain }) {
+  const shares = new Map(groups.map(({ part, conversion }) => [part.label, conversion === null ? null : (100 * conversion).toFixed(1)]));
+  const days = [...shares.keys()];
+  const periods = periodsIn({ from: days.at(-1) ?? '', to: days[0] ?? '' }, grain);
+  const values = periods.map((period) => shares.get(period) ?? null);
+  return <Trend label="Conversion over time" x={periods} series={[{ name: 'First to last step, in %', values }]} />;
 }
 
 async function partsOf(question: Question, ask: Ask): Promise<Part[]> {
@@ -109,7 +109,7 @@ export async function drawFunnels(question: Question, ask: Ask): Promise<Drawn> 
       <>
         <Funnel label="Funnel" steps={all.steps} />
         {times.length > 0 && <TimeToConvert times={times} converted={all.steps.at(-1)?.count ?? null} />}
-        {question.split?.type === 'DATE' && groups.length > 1 && <OverTime groups={groups} />}
+        {question.split?.grain && groups.length > 1 && <OverTime groups={groups} grain={question.split.grain} />}
         {groups.length > 0 && <Groups question={question} groups={groups} />}
         {parts.length > maxParts && (
           <p className="muted small">

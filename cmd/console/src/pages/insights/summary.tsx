@@ -1,7 +1,7 @@
 // A trend without periods: a row for each group, and a column for each metric.
 import { useState, type ReactNode } from 'react';
 import type { Cell } from '../../api';
-import { Bar, Button, Plain, Table, formatCount, formatNumber, formatShare, type TableColumn } from '../../ui';
+import { Bar, Button, Plain, Table, barScale, formatCount, formatNumber, formatShare, type TableColumn } from '../../ui';
 import { inRange } from './calendar';
 import type { Some } from './form';
 import { Contacts, nothingFits, type Drawn } from './InsightView';
@@ -74,13 +74,13 @@ const addsContacts = ({ metrics }: Summary) => metrics.length === 1 && metrics[0
 
 function columnsOf(question: Summary, groups: Row[]): TableColumn<Row>[] {
   const { metrics, split, isShare } = question;
-  const longest = Math.max(...groups.map((row) => Number(row.totals[0]?.value)));
+  const scaled = barScale(groups.map((row) => Number(row.totals[0]?.value)));
   const offered: (TableColumn<Row> | false)[] = [
     { title: split?.label ?? 'Group', cell: (row) => (row.part === whole ? <strong>{nameOf(row)}</strong> : <Plain>{nameOf(row)}</Plain>) },
     groups.length > 0 && {
       title: 'Picture',
       hideTitle: true,
-      cell: (row) => row.part !== whole && <Bar share={Number(row.totals[0]?.value) / longest} />,
+      cell: (row) => row.part !== whole && <Bar {...scaled(Number(row.totals[0]?.value))} />,
     },
     ...metrics.map((metric, i) => ({
       title: metric.label,

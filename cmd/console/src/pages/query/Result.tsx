@@ -16,48 +16,27 @@ import {
   visibleLines,
 } from '../../ui';
 import { Chart } from './Chart';
+import { filesOfRows, filesOfStatement, type AnswerFile } from './files';
 import { maxWatched, type Shown } from './read';
 import type { Run } from './run';
-
-interface AnswerFile {
-  label: string;
-  description?: string;
-  format: string;
-  excel: boolean;
-  timezone?: string;
-}
-
-const files: AnswerFile[] = [
-  { label: 'CSV for spreadsheets', description: 'No text is run as a formula', format: 'csv', excel: true },
-  { label: 'CSV', description: 'Every value as it is, but a formula gets an apostrophe', format: 'csv', excel: false },
-  { label: 'JSON', format: 'json', excel: false },
-  { label: 'Parquet', format: 'parquet', excel: false },
-];
-
-/** Says that a file for programs has its times in UTC, and offers it in the base's zone too. */
-function inBothZones(file: AnswerFile, timezone: string): AnswerFile[] {
-  if (file.excel) return [file];
-  return [
-    { ...file, description: 'Times are in UTC' },
-    { ...file, label: `${file.label} in local time`, description: `Times are in ${timezone}`, timezone },
-  ];
-}
 
 const views = [
   { id: 'table', label: 'Table' },
   { id: 'chart', label: 'Chart' },
 ] as const;
 
-function Rows({ answer }: { answer: Shown }) {
+function Rows({ answer, onlyReads }: { answer: Shown; onlyReads: boolean }) {
   const client = useClient();
   const [view, setView] = useState<'table' | 'chart'>('table');
   const zone = useZone();
-  const hasLocalTimes = zone !== 'UTC' && answer.columns.some(({ type }) => type === 'TIMESTAMP');
-  const offered = hasLocalTimes ? files.flatMap((file) => inBothZones(file, zone)) : files;
+  const offered = (onlyReads ? filesOfStatement : filesOfRows)(answer, zone);
   const [ofFile, setOfFile] = useState<Warning[]>([]);
-  const save = useAction(async ({ format, excel, timezone }: AnswerFile) => {
+  const save = useAction(async ({ ending, content }: AnswerFile) => {
     setOfFile([]);
-    download(await client.reportingTo(setOfFile).export(answer.statement, format, { excel, timezone }), `answer.${format}`);
+    download(
+      await content(client.reportingTo(setOfFile)),
+      `answer${answer.isCut && !onlyReads ? `-first-${answer.rows.length}` : ''}.${ending}`,
+    );
   });
   const rows = formatCount(answer.rows.length, 'row');
   const aside = (
@@ -75,7 +54,12 @@ function Rows({ answer }: { answer: Shown }) {
     <Card title="Answer" aside={aside} statement={answer.statement}>
       {save.error && <ErrorNote error={save.error} />}
       <Warnings warnings={[...answer.warnings, ...ofFile]} />
-      {answer.isCut && <Notice>The answer is longer than a page can show. A download has all of it.</Notice>}
+      {answer.isCut && (
+        <Notice>
+          The answer is longer than a page can show.{' '}
+          {onlyReads ? 'A download has all of it.' : 'A download has only these rows, since the statement is not run again.'}
+        </Notice>
+      )}
       <Tabs label="Form of the answer" tabs={views} value={view} onChange={setView}>
         {view === 'table' ? <AnswerTable label="Answer" answer={answer} /> : <Chart answer={answer} />}
       </Tabs>
@@ -84,7 +68,7 @@ function Rows({ answer }: { answer: Shown }) {
   );
 }
 
-export function Result({ run: { state, answer, error } }: { run: Run }) {
+export function Result({ run: { state, answer, error, onlyReads = false } }: { run: Run }) {
   if (state === 'done' && answer?.message !== undefined) {
     return (
       <>
@@ -95,10 +79,13 @@ export function Result({ run: { state, answer, error } }: { run: Run }) {
       </>
     );
   }
-  if (state === 'done' && answer) return <Rows answer={answer} />;
+  if (state === 'done' && answer) return <Rows answer={answer} onlyReads={onlyReads} />;
   return (
     <>
       {error && <ErrorNote error={error} />}
+      {error?.code === 'UNREACHABLE' && !onlyReads && !answer && (
+        <Notice tone="warning">If the statement changes something, it may have done so. Look before you run it again.</Notice>
+      )}
       {state === 'canceled' && <Notice>Cancelled.{!answer && ' If the statement had changed something by then, that stays.'}</Notice>}
       {state === 'running' && !answer && <Loading />}
       {answer && (

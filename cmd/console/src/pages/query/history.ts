@@ -1,4 +1,5 @@
-import { useState } from 'react';
+import { useEffect, useState } from 'react';
+import type { Dialect } from '../../api';
 
 const maxEntries = 50;
 const maxLength = 10_000;
@@ -36,4 +37,29 @@ export function useHistory(user: string, base: string) {
     save([...new Set([statement, ...load(key), ...entries])].slice(0, maxEntries));
   };
   return { entries, add, clear: () => save([]) };
+}
+
+function draftIn(key: string): { text: string; dialect: Dialect } {
+  try {
+    const { text, dialect } = JSON.parse(sessionStorage.getItem(key) ?? '{}') as Record<string, unknown>;
+    return { text: typeof text === 'string' ? text : '', dialect: dialect === 'postgresql' ? dialect : 'muster' };
+  } catch {
+    return { text: '', dialect: 'muster' };
+  }
+}
+
+/** The text of the editor and its dialect. The browser's tab keeps both over a reload, unless the text may hold a secret. */
+export function useDraft(user: string, base: string) {
+  const key = `muster.statement.${JSON.stringify([user, base])}`;
+  const [text, setText] = useState(() => draftIn(key).text);
+  const [dialect, setDialect] = useState(() => draftIn(key).dialect);
+  useEffect(() => {
+    try {
+      sessionStorage.removeItem(key);
+      if (!mayHoldSecret(text)) sessionStorage.setItem(key, JSON.stringify({ text, dialect }));
+    } catch {
+      // Where the browser's storage is full or forbidden, the text lasts as long as the page.
+    }
+  }, [key, text, dialect]);
+  return { text, setText, dialect, setDialect };
 }

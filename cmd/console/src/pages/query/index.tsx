@@ -3,7 +3,7 @@ import { InDialect, leadingSetting, quoteName, useAccess, useClient, useSchema, 
 import { Button, Card, CopyButton, Notice, Page, Select, href, navigate, useRoute, visibleLines } from '../../ui';
 import { Editor } from '../../ui/editor';
 import { Result } from './Result';
-import { mayHoldSecret, useHistory } from './history';
+import { mayHoldSecret, useDraft, useHistory } from './history';
 import { useRun } from './run';
 import './query.css';
 
@@ -74,8 +74,7 @@ function Workbench({ user }: { user: string }) {
   const linkedDialect = params.get('dialect') === 'postgresql' ? 'postgresql' : 'muster';
   const history = useHistory(user, base);
   const schema = useSchema().data;
-  const [text, setText] = useState(linked ?? '');
-  const [dialect, setDialect] = useState<Dialect>(linkedDialect);
+  const { text, setText, dialect, setDialect } = useDraft(user, base);
   const { run, dialectOfRun, start, cancel } = useRun();
   const openLinked = (statement: string) => {
     setText(statement);
@@ -147,5 +146,6 @@ function Workbench({ user }: { user: string }) {
 
 export default function QueryPage() {
   const { name } = useAccess();
-  return <Workbench key={name} user={name} />;
+  const { base } = useClient();
+  return <Workbench key={JSON.stringify([name, base])} user={name} />;
 }

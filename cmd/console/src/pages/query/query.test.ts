@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { leadingSetting } from '../../api';
+import { axisOf } from './axis';
 import { mayHoldSecret } from './history';
 import { closeAfterLastRow, readAnswer } from './read';
 
@@ -45,4 +46,21 @@ test('a text may begin by setting the dialect', () => {
   expect(leadingSetting('RESET muster.dialect; ')).toEqual({ dialect: 'muster', rest: '' });
   expect(leadingSetting("SET muster.dialect = 'mysql'")).toBeUndefined();
   expect(leadingSetting("SELECT 'RESET muster.dialect;'")).toBeUndefined();
+});
+
+test.each([
+  ['DATE', ['2026-03-04', '2026-03-01', '2026-03-03'], ['2026-03-01', '2026-03-02', '2026-03-03', '2026-03-04']],
+  ['DATE', ['2026-03-02', '2026-03-16'], ['2026-03-02', '2026-03-09', '2026-03-16']],
+  ['DATE', ['2025-12-01', '2026-02-01'], ['2025-12-01', '2026-01-01', '2026-02-01']],
+  ['INT', ['2024', '2026'], ['2024', '2025', '2026']],
+  ['TIMESTAMP', ['2026-03-27T23:00:00Z', '2026-03-29T22:00:00Z'], ['2026-03-28', '2026-03-29', '2026-03-30']],
+  [
+    'TIMESTAMP',
+    ['2026-01-01T08:00:00Z', '2026-01-01T09:00:00Z', '2026-01-01T11:00:00Z'],
+    ['09', '10', '11', '12'].map((hour) => `2026-01-01 ${hour}:00:00`),
+  ],
+])('the axis of the %s values %j is evenly spaced', (type, values, labels) => {
+  const axis = axisOf(values, type, 'Europe/Berlin');
+  expect(axis?.labels).toEqual(labels);
+  expect(labels).toEqual(expect.arrayContaining(values.map((value) => axis?.labelOf(value))));
 });

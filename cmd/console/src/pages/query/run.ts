@@ -7,6 +7,8 @@ export interface Run {
   /** Of a WATCH also before it is done. */
   answer?: Shown;
   error?: RequestError;
+  /** The server has said that the statement changes nothing, so it may be run again. */
+  onlyReads?: boolean;
 }
 
 /** Runs one statement at a time, and only when told to. The server ends a statement whose request is canceled. */
@@ -23,13 +25,23 @@ export function useRun() {
     const { signal } = (running.current = new AbortController());
     setRun({ state: 'running' });
     setDialectOfRun(dialect);
+    const checking = client
+      .inDialect(dialect)
+      .check(statement, signal)
+      .then(
+        ({ read_only }) => read_only,
+        () => false,
+      );
     try {
       const response = await client.inDialect(dialect).stream(statement, 'json', { signal, isTyped: true });
       const answer = await readAnswer(statement, response, (soFar) => setRun({ state: 'running', answer: soFar }));
-      setRun({ state: 'done', answer });
-      if (answer.message !== undefined) refresh();
+      const onlyReads = await checking;
+      setRun({ state: 'done', answer, onlyReads });
+      if (!onlyReads) refresh();
     } catch (thrown) {
-      const end: Run = signal.aborted ? { state: 'canceled' } : { state: 'failed', error: asRequestError(thrown) };
+      const end: Run = signal.aborted
+        ? { state: 'canceled' }
+        : { state: 'failed', error: asRequestError(thrown), onlyReads: await checking };
       setRun((before) => ({ ...end, answer: before?.answer }));
     } finally {
       running.current = null;

@@ -1,6 +1,6 @@
 import type { ReactNode } from 'react';
 import { Button } from '../Button';
-import { Bar, Plain } from '../layout';
+import { Bar, Plain, barScale } from '../layout';
 import './charts.css';
 
 export interface BarEntry {
@@ -17,9 +17,9 @@ export interface BarEntry {
   onPress?: () => void;
 }
 
-/** A table of bars that begin at 0. The longest is full, unless `max` is given. */
+/** A table of bars that begin at 0, and go left for a negative value. They fill the width, unless `max` is given. */
 export function Bars({ label, bars, max }: { label: string; bars: BarEntry[]; max?: number }) {
-  const full = max ?? Math.max(...bars.flatMap(({ value, mark }) => [value ?? 0, mark ?? 0]));
+  const scaled = barScale(max === undefined ? bars.flatMap(({ value, mark }) => [value ?? 0, mark ?? 0]) : [max]);
   return (
     <table className="bars" aria-label={label}>
       <tbody>
@@ -35,7 +35,7 @@ export function Bars({ label, bars, max }: { label: string; bars: BarEntry[]; ma
               )}
             </th>
             <td className="length" aria-hidden>
-              <Bar share={(bar.value ?? 0) / full} mark={bar.mark === undefined ? undefined : bar.mark / full} />
+              <Bar {...scaled(bar.value ?? 0)} mark={bar.mark === undefined ? undefined : scaled(bar.mark).share} />
             </td>
             <td className="number">
               {bar.text}

@@ -84,7 +84,11 @@ function styleOf(host: HTMLElement, { x, lines, bare, shape }: Picture, i: numbe
     return { fill: colour, width: 0, points: { show: false }, paths };
   }
   const fill = lines.length === 1 ? resolved(host, `color-mix(in srgb, ${colourOf(i)} 12%, transparent)`) : undefined;
-  return { stroke: colour, fill, width: 2, points: { show: x.length === 1 || (!bare && x.length <= 40), size: 5, fill: colour } };
+  // A value between two gaps is part of no line.
+  const hasLoneValue = lines[i]?.some(
+    (value, at, all) => value !== null && (all[at - 1] ?? null) === null && (all[at + 1] ?? null) === null,
+  );
+  return { stroke: colour, fill, width: 2, points: { show: hasLoneValue || (!bare && x.length <= 40), size: 5, fill: colour } };
 }
 
 function draw(host: HTMLElement, picture: Picture, onPoint: PlotProps['onPoint']): uPlot {
