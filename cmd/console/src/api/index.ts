@@ -8,4 +8,5 @@ export * from './exact';
 export * from './hooks';
 export * from './quote';
 export * from './steps';
+export * from './stored';
 export type * from './types';

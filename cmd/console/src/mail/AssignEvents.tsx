@@ -16,13 +16,13 @@ const meanings = [
 ];
 
 /** The button that declares what an event type means. */
-export function AssignEvents({ event }: { event?: string }) {
+export function AssignEvents({ event, label = 'Assign events…' }: { event?: string; label?: string }) {
   const roles = useRoles().data;
   const [isOpen, setOpen] = useState(false);
   if (!useAccess().can('define')) return null;
   return (
     <>
-      <Button onPress={() => setOpen(true)}>Assign events…</Button>
+      <Button onPress={() => setOpen(true)}>{label}</Button>
       {isOpen && roles && <Assign roles={roles} first={event} onClose={() => setOpen(false)} />}
     </>
   );

@@ -1,5 +1,5 @@
 // What the base has declared about its event types.
-import { records, textOf, useRemote, type Remote, type Schema } from '../api';
+import { records, storedOf, textOf, useRemote, type Remote, type Schema } from '../api';
 
 /** A row of SHOW EVENT ROLES. Texts are empty where it has null. */
 export interface EventRole {
@@ -30,6 +30,12 @@ export function useRoles(): Remote<EventRole[]> {
 export const withRole = (all: EventRole[] = [], ...wanted: string[]): EventRole[] => all.filter(({ role }) => wanted.includes(role));
 
 export const ownDoings = (all: EventRole[]): EventRole[] => all.filter(({ isPassive }) => !isPassive);
+
+/** The event types of which neither a user nor a preset has said what they are. The role none says it too, and shows as no role. */
+export function unexplained(all: EventRole[], schema: Schema): string[] {
+  const isDeclared = (event: string) => storedOf(schema).Events?.some(({ Name, Meaning }) => Name === event && Meaning?.Role);
+  return all.flatMap(({ event, role, isPassive }) => (role || isPassive || isDeclared(event) ? [] : event));
+}
 
 export function propertiesOf(schema: Schema | undefined, event: string): { name: string; type: string }[] {
   return schema?.event_types.find(({ name }) => name === event)?.properties ?? [];

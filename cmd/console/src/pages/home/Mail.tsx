@@ -1,8 +1,10 @@
 import { records, textOf, useQuery, type Row } from '../../api';
+import { AssignEvents } from '../../mail/AssignEvents';
 import { isUnderWay, useCampaigns } from '../../mail/campaigns';
 import { ConsentQuestion } from '../../mail/Channels';
 import { campaignLink } from '../../mail/days';
 import { ResultFigures, byLastMail, useResultColumns } from '../../mail/numbers';
+import { useRoles, withRole } from '../../mail/roles';
 import { CampaignState } from '../../mail/StateBadge';
 import { triggerLink } from '../../mail/triggers';
 import { Card, Loaded, Plain, Table, href } from '../../ui';
@@ -37,6 +39,7 @@ export function Mail({ days }: { days: string }) {
   const statement = `REPORT CAMPAIGNS WITH (since = now() - ${days}d, ${byLastMail})`;
   const report = useQuery(statement);
   const underWay = useCampaigns().data?.filter(isUnderWay) ?? [];
+  const roles = useRoles().data;
   const content = (rows: Row[]) => {
     const total = rows.find(({ kind, sent }) => kind === 'total' && Number(sent) > 0);
     if (!total) return <p className="muted">No mail is recorded in the last {days} days.</p>;
@@ -53,6 +56,11 @@ export function Mail({ days }: { days: string }) {
       <ConsentQuestion />
       <ConsentApart hasLink />
       <Loaded remote={report}>{(answer) => content(records(answer))}</Loaded>
+      {roles && roles.length > 0 && withRole(roles, 'bought').length === 0 && (
+        <div className="row">
+          <AssignEvents label="Say which event is a purchase…" />
+        </div>
+      )}
       {underWay.map(({ name, row }) => (
         <div key={name} className="row">
           <CampaignState row={row} /> {link({ name })}

@@ -47,8 +47,8 @@ function Tile({ Icon, label, value, change, children }: TileProps) {
   );
 }
 
-/** The four numbers at the top, and what they come to. */
-export function Headlines({ doings, period }: Asked) {
+/** The four numbers at the top, and what they come to. With `isPartial` further events may count, so only a lower bound is known. */
+export function Headlines({ doings, period, isPartial }: Asked & { isPartial: boolean }) {
   const [now, before] = [windowOf(period), windowOf(period, 1)];
   const recent = { ...period, lastDay: undefined }; // contacts are created when they are loaded, however old their events are
   const counts = useCounts([
@@ -64,11 +64,12 @@ export function Headlines({ doings, period }: Asked) {
     <Loaded remote={counts}>
       {([all, added, addedBefore, active, activeBefore, quiet]) => {
         if (!all || !added || !active || !quiet) return null;
-        const change = changeOf(active.count ?? null, activeBefore?.count ?? null);
+        const change = isPartial ? undefined : changeOf(active.count ?? null, activeBefore?.count ?? null);
         return (
           <>
             {doings.length > 0 && typeof active.count === 'number' && (
               <p className="conclusion-of-home">
+                {isPartial && 'At least '}
                 {formatCount(active.count, 'contact was', 'contacts were')} active {wordsOf(period)}
                 {change && `, ${change} ${change === 'as many' ? 'as' : 'than'} in ${earlier}`}.
               </p>
@@ -91,13 +92,19 @@ export function Headlines({ doings, period }: Asked) {
                     Icon={Activity}
                     label="Active"
                     value={<Contacts {...active} title="Active contacts" />}
-                    change={<Change now={active.count} before={activeBefore?.count} isGood />}
+                    change={!isPartial && <Change now={active.count} before={activeBefore?.count} isGood />}
                   >
-                    {active.count && all.count ? `${formatShare(active.count / all.count)} of all contacts` : 'did something themselves'}
+                    {isPartial
+                      ? 'at least, since some events are not counted yet'
+                      : active.count && all.count
+                        ? `${formatShare(active.count / all.count)} of all contacts`
+                        : 'did something themselves'}
                   </Tile>
-                  <Tile Icon={Moon} label="Gone quiet" value={<Contacts {...quiet} title="Contacts who have gone quiet" />}>
-                    active in {earlier}, and not since
-                  </Tile>
+                  {!isPartial && (
+                    <Tile Icon={Moon} label="Gone quiet" value={<Contacts {...quiet} title="Contacts who have gone quiet" />}>
+                      active in {earlier}, and not since
+                    </Tile>
+                  )}
                 </>
               )}
             </div>

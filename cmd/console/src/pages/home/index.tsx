@@ -1,12 +1,13 @@
 import { Plus, Upload } from 'lucide-react';
 import { useRemote, useAccess, useSchema, type Schema } from '../../api';
-import { ownDoings, useRoles } from '../../mail/roles';
+import { ownDoings, unexplained, useRoles } from '../../mail/roles';
 import { LinkButton, Loaded, Notice, Page, Select, href, navigate, useRoute } from '../../ui';
 import { periodWithData } from './audience';
 import './home.css';
 import { Deeds, Reach, SomeSegments } from './lists';
 import { Mail } from './Mail';
 import { Headlines, WeekByWeek } from './Overview';
+import { WhatIsIt } from './WhatIsIt';
 
 const lengths = ['7', '30', '90', '365'].map((id) => ({ id, label: `Last ${id} days` }));
 
@@ -40,14 +41,16 @@ function Audience({ schema, days }: { schema: Schema; days: number }) {
   const found = useRemote(String(days), (client, signal) => periodWithData(client, schema, days, signal));
   const roles = useRoles();
   if (!roles.data) return <Loaded remote={roles}>{() => null}</Loaded>;
+  const open = unexplained(roles.data, schema);
   // Leaving is a contact's own doing, but no sign of life.
-  const doings = ownDoings(roles.data).filter(({ role }) => role !== 'unsubscribed');
+  const doings = ownDoings(roles.data).filter(({ event, role }) => role !== 'unsubscribed' && !open.includes(event));
   return (
     <Loaded remote={found}>
       {(period) => (
         <>
           {period.lastDay && <Notice>Nothing has happened since {period.lastDay}, so this page looks back from that day.</Notice>}
-          <Headlines {...{ doings, period }} />
+          <Headlines {...{ doings, period }} isPartial={open.length > 0} />
+          {open.length > 0 && <WhatIsIt events={open} />}
           <div className="with-side">
             <div className="stack">
               {doings.length > 0 && <WeekByWeek {...{ doings, period }} />}
