@@ -1,5 +1,6 @@
 import type { Page } from '@playwright/test';
 import { createBase, expect, expectAccessible, logInWithNewToken, screenshots, settled, test } from './harness';
+import { insightLink } from './insights';
 import { figure } from './mailing';
 
 const dayMs = 86_400_000;
@@ -9,7 +10,11 @@ const headline = (page: Page, name: string) => page.getByRole('group', { name, e
 async function baseThatEnds(name: string, end: number) {
   const at = (days: number) => new Date(end - (days + 0.5) * dayMs).toISOString();
   const people = Array.from({ length: 50 }, (_, i) => i);
-  const client = await createBase(name, 'CREATE ATTRIBUTE email_opt_in BOOL', "CREATE EVENT visit () WITH (display_name = 'Came by')");
+  const client = await createBase(
+    name,
+    'CREATE ATTRIBUTE email_opt_in BOOL',
+    "CREATE EVENT visit () WITH (display_name = 'Came by', role = none)",
+  );
   const load = (path: string[], rows: unknown[]) => client.post(client.basePath(...path), rows);
   await load(
     ['contacts'],
@@ -43,6 +48,25 @@ test('the first page says how the audience is doing, and its numbers lead to the
   await expectAccessible(page);
   await headline(page, 'Gone quiet').click();
   await expect(page.getByRole('status', { name: 'Contacts in this segment' })).toHaveText('20');
+});
+
+test('an event counts as activity only once somebody has said what it is', async ({ page }) => {
+  const client = await baseThatEnds('home_asks', Date.now());
+  await client.query("TRACK email_sent FOR 'c40'");
+  await client.query("TRACK login FOR 'c41'");
+  await page.goto('/#/?base=home_asks');
+  await expect(page.getByText('At least 30 contacts were active in the last 30 days.')).toBeVisible();
+  await expect(headline(page, 'Gone quiet')).toHaveCount(0);
+  await screenshots(page, 'home-asks');
+  const answer = (event: string, name: string) => page.getByRole('group', { name: event }).getByRole('button', { name }).click();
+  await answer('Email sent', 'It happens to them');
+  await answer('Login', 'The contact does it');
+  await expect(headline(page, 'Gone quiet')).toHaveText('19');
+  await expect(headline(page, 'Active')).toHaveText('31');
+  await page.goto(insightLink('home_asks', 'trend', { event: '', measure: 'contacts', grain: 'all', period: 'today' }));
+  await expect(page.getByText(/number of contacts is/)).toContainText(
+    `is ${String((await client.query('COUNT DID (visit, login) DURING TODAY')).rows[0])} on`,
+  );
 });
 
 test('with old events the first page looks back from the last of them', async ({ page }) => {

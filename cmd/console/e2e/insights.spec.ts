@@ -267,9 +267,12 @@ test("a link's text reaches no statement, and a base without events says what is
   page.on('request', (request) => sent.push(request.postData() ?? ''));
   const names = ['segment', 'period', 'event', 'split', 'grain', 'measure', 'measure.other', 'event.where', 'who', 'from'];
   await page.goto(open('trend', Object.fromEntries(names.map((name) => [name, 'smuggled']))));
+  await expect(page.getByText('This insight needs the event “smuggled” and the segment “smuggled”')).toBeVisible();
+  await page.goto(
+    open('trend', Object.fromEntries(names.filter((name) => !/^(segment|event)$/.test(name)).map((name) => [name, 'smuggled']))),
+  );
   await page.getByRole('table', { name: 'Purchase: number of events by week' }).waitFor({ state: 'attached' });
   expect(sent.join()).not.toContain('smuggled');
-  await expect(page.getByText('What was chosen here no longer exists')).toHaveCount(2);
   await expect(page.getByText('A condition is unfinished')).toBeVisible();
   await createBase('no_events');
   await page.goto(open('trend', { base: 'no_events' }));

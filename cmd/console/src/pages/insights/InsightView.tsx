@@ -1,11 +1,13 @@
 // The frame of every insight: its form, and under it the conclusion and the picture.
-import { useContext, useRef, useState, type ReactNode } from 'react';
+import { useCallback, useContext, useRef, useState, type ReactNode } from 'react';
 import { useRemote, type Answer } from '../../api';
 import { Button, Card, ContactsLink, Empty, LinkButton, Loaded, MenuButton, Notice, download, formatNumber, visible } from '../../ui';
 import { csvOf, type Sheet } from '../../ui/csv';
 import { MovingDaysContext, type MovingDays } from '../../ui/movingDays';
 import { cautionsOf, type Measured } from './cautions';
-import { PinnedContext } from './form';
+import { PinnedContext, useParams } from './form';
+import { GoneContext, GoneNotice } from './Gone';
+import { choiceInWords } from './references';
 import { SaveInsight } from './SaveInsight';
 import type { Ask } from './statement';
 
@@ -25,6 +27,19 @@ export const nothingFits: Drawn = {
 export function Contacts({ count, condition, title }: { count: string | number | null; condition: string; title: string }) {
   if (count === null) return '–';
   return Number(count) === 0 ? '0' : <ContactsLink {...{ condition, title }}>{formatNumber(count)}</ContactsLink>;
+}
+
+/** Stands for an insight that the base has no events for. A saved one says which event it needs. */
+export function Impossible({ children }: { children: ReactNode }) {
+  const pin = useContext(PinnedContext);
+  const { params, isSaved } = useParams();
+  const needed = isSaved ? ['event', 'step1'].filter((key) => params.get(key)).map((key) => choiceInWords(params, key)) : [];
+  return (
+    <Card title={pin?.name}>
+      {needed.length > 0 && <GoneNotice all={needed} />}
+      {children}
+    </Card>
+  );
 }
 
 interface InsightViewProps<Question> {
@@ -51,7 +66,14 @@ const keyOf = (question: unknown) =>
   JSON.stringify(question, (name, value: unknown) => (name === 'where' || name === 'unfinished' ? undefined : value));
 
 export function InsightView<Question>(props: InsightViewProps<Question>) {
-  const { title, children, question, draw, measured, moving, instead, filters, note } = props;
+  const { title, children, draw, measured, moving, instead, filters, note } = props;
+  const [gone, setGone] = useState<string[]>([]);
+  const reportGone = useCallback((words: string) => {
+    setGone((all) => [...all, words]);
+    return () => setGone((all) => all.toSpliced(all.indexOf(words), 1));
+  }, []);
+  const isWhole = gone.length === 0;
+  const question = isWhole ? props.question : undefined;
   const pin = useContext(PinnedContext);
   const form = useRef<HTMLFormElement>(null);
   const [saving, setSaving] = useState<[string, string][]>();
@@ -97,17 +119,30 @@ export function InsightView<Question>(props: InsightViewProps<Question>) {
   );
   return (
     <>
-      {!pin && (
-        <Card>
-          <form ref={form} className="insight-form" onSubmit={(event) => event.preventDefault()}>
-            {children}
-          </form>
-        </Card>
-      )}
-      <Card title={pin?.name ?? title} className="insight" aside={actions} statement={drawn.data?.statements}>
-        {pin && pin.name !== title && <p className="muted">{visible(title)}</p>}
-        {!isFinished && <Notice tone="warning">A condition is unfinished, and these numbers are without it. Finish or remove it.</Notice>}
-        {question === undefined && instead}
+      <GoneContext value={reportGone}>
+        {/* A tile has its fields too, since they know what is gone. */}
+        {pin ? (
+          <div hidden>{children}</div>
+        ) : (
+          <Card>
+            <form ref={form} className="insight-form" onSubmit={(event) => event.preventDefault()}>
+              {children}
+            </form>
+          </Card>
+        )}
+      </GoneContext>
+      <Card
+        title={pin?.name ?? (isWhole ? title : 'Something is missing')}
+        className="insight"
+        aside={actions}
+        statement={drawn.data?.statements}
+      >
+        {isWhole && pin && pin.name !== title && <p className="muted">{visible(title)}</p>}
+        {isWhole && !isFinished && (
+          <Notice tone="warning">A condition is unfinished, and these numbers are without it. Finish or remove it.</Notice>
+        )}
+        {!isWhole && <GoneNotice all={gone}>{pin ? 'Open it to choose again.' : 'Choose again above.'}</GoneNotice>}
+        {isWhole && question === undefined && instead}
         <Loaded remote={drawn}>
           {({ conclusion, picture, cautions }) => (
             <MovingDaysContext value={moving}>
@@ -121,7 +156,7 @@ export function InsightView<Question>(props: InsightViewProps<Question>) {
             </MovingDaysContext>
           )}
         </Loaded>
-        <p className="muted small">{note}</p>
+        {isWhole && <p className="muted small">{note}</p>}
       </Card>
       {saving && <SaveInsight title={title} choices={new URLSearchParams(saving).toString()} onClose={() => setSaving(undefined)} />}
     </>

@@ -39,7 +39,7 @@ const keysOf = (index: number) => ({ events: `event${index ? index + 1 : ''}`, m
 function changesFor(metrics: Metric[]): Changes {
   const changes = letters.flatMap((_, i) => {
     const [keys, metric] = [keysOf(i), metrics[i]];
-    return Object.entries({ ...changesOf(keys.events, metric?.events.draft), ...measureChanges(keys.measure, metric?.measure) });
+    return Object.entries({ ...changesOf(keys.events, metric?.events.linked), ...measureChanges(keys.measure, metric?.measure) });
   });
   return Object.fromEntries(changes);
 }

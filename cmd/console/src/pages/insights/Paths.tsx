@@ -1,6 +1,5 @@
 // What contacts do after an event, or before it, step by step.
 import { quoteName } from '../../api';
-import { ownDoings, useRoles } from '../../mail/roles';
 import { useNames } from '../../ui';
 import { useAmong } from './among';
 import { EventsRow, usePicking } from './events';
@@ -40,20 +39,16 @@ export function Paths({ events: all, segments }: InsightProps) {
   const [among, amongField] = useAmong(segments);
   const path = params.get('path') ?? undefined;
   const isAfter = direction.id === 'after';
-  const roles = useRoles().data;
-  const question = days &&
-    roles && {
-      range: days.range,
-      among,
-      start,
-      isAfter,
-      gap: gap.id,
-      by: steps.of,
-      kinds: all
-        .filter(({ name }) => ownDoings(roles).some(({ event }) => event === name))
-        .map(({ name }) => ({ name, label: names.event(name) })),
-      path: path?.split('\n') ?? [],
-    };
+  const question = days && {
+    range: days.range,
+    among,
+    start,
+    isAfter,
+    gap: gap.id,
+    by: steps.of,
+    kinds: all.filter(({ own }) => own).map(({ name }) => ({ name, label: names.event(name) })),
+    path: path?.split('\n') ?? [],
+  };
   return (
     <InsightView
       title={`What contacts did ${direction.id} ${start.label}`}

@@ -76,7 +76,7 @@ export function Steps(props: InsightProps) {
     ...excludable.map(({ name }) => ({ id: quoteName(name), label: `with no ${names.event(name)} between`, without: name })),
   ]);
 
-  const drafts = steps.map((step) => step.draft);
+  const drafts = steps.map((step) => step.linked);
   const change = (to: draft.Events[]) =>
     set({ length: String(to.length), ...Object.fromEntries(keys.flatMap((key, i) => Object.entries(changesOf(key, to[i])))) });
   const limit = gap.id === 'any' ? undefined : { length: gap.id, isOverall: origin.id === 'first' };

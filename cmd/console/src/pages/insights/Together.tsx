@@ -1,10 +1,10 @@
 import { useState } from 'react';
 import { numberOf, quoteName, quoteText, records, textOf, type Row } from '../../api';
-import { Bar, Card, Empty, Plain, Table, formatNumber, formatShare, useNames, type TableColumn } from '../../ui';
+import { Bar, Empty, Plain, Table, formatNumber, formatShare, useNames, type TableColumn } from '../../ui';
 import { useAmong } from './among';
 import { EventsRow, selectorOf, usePicking, type Picked } from './events';
 import { Line, OneOf, named, nothing, useChoice, type EventType, type InsightProps } from './form';
-import { Contacts, InsightView, type Drawn } from './InsightView';
+import { Contacts, Impossible, InsightView, type Drawn } from './InsightView';
 import { usePeriod } from './period';
 import { allOf, among, during, type Ask } from './statement';
 import type { Frame } from './totals';
@@ -85,7 +85,9 @@ function Form({ events: all, segments }: Pick<InsightProps, 'events' | 'segments
   const withItems = all.filter((event) => named(itemsOf(event), ...itemNames));
   const usual = withItems.find((event) => named(basketsOf(event), ...basketNames)) ?? named(withItems, /purchase|order/i) ?? withItems[0];
   const typeOption = ({ name }: EventType) => ({ id: name, label: names.event(name) });
-  const [{ id }, typeField] = useChoice('event', 'Event', [typeOption(all[0]), ...all.slice(1).map(typeOption)], usual?.name);
+  const [{ id }, typeField] = useChoice('event', 'Event', [typeOption(all[0]), ...all.slice(1).map(typeOption)], usual?.name, {
+    isVital: true,
+  });
   const event = all.find(({ name }) => name === id) ?? all[0];
   const events = usePicking([event])('event', id);
   const [firstItem = nothing, ...otherItems] = itemsOf(event).map(({ name }) => ({ id: name, label: names.property(id, name) }));
@@ -128,8 +130,8 @@ export function Together({ events, segments }: InsightProps) {
   const [first, ...others] = events.filter((event) => itemsOf(event).length > 0);
   if (first) return <Form events={[first, ...others]} segments={segments} />;
   return (
-    <Card>
+    <Impossible>
       <Empty title="There is nothing to pair">This needs events with a property such as a product or a page.</Empty>
-    </Card>
+    </Impossible>
   );
 }

@@ -6,7 +6,6 @@ import { AddCondition } from '../../builder/rows/AddCondition';
 import { UnfinishedContext } from '../../builder/rows/context';
 import { NestedGroup } from '../../builder/rows/Group';
 import type { Option } from '../../ui';
-import { Gone } from './events';
 import { filterIn, paramOf } from './filter';
 import { Kept, Line, useChoice, useParams } from './form';
 
@@ -22,15 +21,15 @@ const ofContacts = {};
 
 export function useAmong(segments: Option[]): [Among, ReactNode] {
   const { params, set } = useParams();
-  const [{ id }, segmentField] = useChoice('segment', 'Among', [{ id: '*', label: 'All contacts' }, ...segments]);
+  const [{ id }, segmentField] = useChoice('segment', 'Among', [{ id: '*', label: 'All contacts' }, ...segments], undefined, {
+    isVital: true,
+  });
   const segment = id === '*' ? [] : [`IN SEGMENT ${id}`];
-  const linked = params.get('segment') ?? id;
   const { rows, conditions, unfinished } = filterIn(params.get('who'));
   const change = (to: Group) => set({ who: paramOf(to) }, { isTyped: true });
   const field = (
     <Line label="Contacts">
       {segmentField}
-      <Gone names={linked === id ? [] : [linked]} />
       {rows.rows.length === 0 ? (
         <AddCondition scope={ofContacts} join="and" onAdd={(row) => change(blank.group('and', [row]))} />
       ) : (

@@ -7,10 +7,15 @@ import { EventsPicker, Filter as FilterRows } from '../../builder/rows/Events';
 import { useNames } from '../../ui';
 import { asksFor, filterIn, filterInWords, paramOf } from './filter';
 import { Kept, useParams, type Changes, type EventType, type Some } from './form';
+import { Gone } from './Gone';
+import { inWords } from './references';
 
 export interface Picked {
   /** The name of its parameter in the link. */
   key: string;
+  /** As the link has them, also with types that are gone. */
+  linked: draft.Events;
+  /** What statements are made of. It has only types that exist. */
   draft: draft.Events;
   types: Some<EventType>;
   conditions: string[];
@@ -35,20 +40,22 @@ export function usePicking(all: Some<EventType>): (key: string, usual: string) =
   const names = useNames();
   return (key, usual) => {
     const any = params.get(key) === '';
-    const wanted = any ? all.map(({ name }) => name) : (params.get(key) ?? usual).split('\n');
+    const wanted = any ? all.flatMap(({ name, own }) => (own ? name : [])) : (params.get(key) ?? usual).split('\n');
     const [first = all.find(({ name }) => name === usual) ?? all[0], ...others] = all.filter(({ name }) => wanted.includes(name));
     const chosen = any ? [] : [first, ...others].map(({ name }) => name);
     const filter = filterIn(params.get(`${key}.where`));
     const words = any ? 'Any event' : chosen.map((name) => names.event(name)).join(' or ');
     const omitsTests = hasTestOrders([first, ...others]) && !asksFor(filter.rows, 'test');
+    const gone = wanted.filter((name) => !all.some((type) => type.name === name));
     return {
       key,
+      linked: { names: gone.length > 0 ? wanted : chosen, any, where: filter.rows },
       draft: { names: chosen, any, where: filter.rows },
       types: [first, ...others],
       conditions: omitsTests ? [...filter.conditions, notTest] : filter.conditions,
       omitsTests,
       unfinished: filter.unfinished,
-      gone: wanted.filter((name) => !all.some((type) => type.name === name)),
+      gone,
       label: words + filterInWords(filter, (property) => names.property(chosen, property)),
     };
   };
@@ -89,13 +96,16 @@ interface EventsRowProps {
 
 export function EventsRow({ picked, label, earlier, types, children }: EventsRowProps) {
   const { set } = useParams();
-  const { key, draft: value } = picked;
-  const pick = (events: draft.Events) => (events.any || events.names.length > 0) && set(changesOf(key, events));
+  const { key, linked: value, gone } = picked;
+  const pick = (events: draft.Events) => {
+    const names = events.names.filter((name) => !gone.includes(name));
+    if (events.any || names.length > 0) set(changesOf(key, { ...events, names }));
+  };
   const filter = (events: draft.Events) => set({ [`${key}.where`]: paramOf(events.where) }, { isTyped: true });
   return (
     <>
       {types ?? <EventsPicker label={label} value={value} onChange={pick} />}
-      <Gone names={picked.gone} />
+      {!types && gone.map((name) => <Gone key={name} what={inWords('event', name)} />)}
       {children}
       <UnfinishedContext value={new Set(picked.unfinished)}>
         <FilterRows earlier={earlier} value={value} onChange={filter} />
@@ -104,9 +114,4 @@ export function EventsRow({ picked, label, earlier, types, children }: EventsRow
       <Kept choices={types ? { [`${key}.where`]: paramOf(value.where) } : changesOf(key, value)} />
     </>
   );
-}
-
-/** Says that the picture is of something else than a link or a saved insight asks for. */
-export function Gone({ names }: { names: string[] }) {
-  return names.length > 0 && <span className="badge warning">What was chosen here no longer exists</span>;
 }

@@ -4,8 +4,13 @@ import type { Schema } from '../../api';
 import { Choice } from '../../builder/rows/chips';
 import { FixedOffers, Picker } from '../../builder/rows/Picker';
 import { href, navigate, useRoute, type Option } from '../../ui';
+import { Gone } from './Gone';
+import { choiceInWords } from './references';
 
-export type EventType = Schema['event_types'][number];
+export type EventType = Schema['event_types'][number] & {
+  /** The conditions of the events that are their contact's own doing: none if all are. It is missing if no event is. */
+  own?: string[];
+};
 export type Attribute = Schema['attributes'][number];
 export type Some<T> = readonly [T, ...T[]];
 
@@ -41,7 +46,7 @@ export function useParams() {
     if (pin) return pin.setParams(new URLSearchParams(kept));
     navigate(href(['insights', ...route.path], Object.fromEntries(kept)), { replace: isTyped });
   };
-  return { params, set };
+  return { params, set, isSaved: pin !== undefined || params.has('name') };
 }
 
 /** Puts choices into the form, from which they are saved. The link lacks those that were guessed, and a later guess may differ. */
@@ -62,7 +67,15 @@ interface OneOfProps {
 /** A chip with one of some options. It is as wide as its words, so it cuts no name. */
 export function OneOf({ label, options, value, onChange }: OneOfProps) {
   if (options.length <= maxWithoutSearch) {
-    return <Choice label={label} choices={options.map((option) => [option.id, option.label])} value={value.id} onChange={onChange} />;
+    return (
+      <Choice
+        label={label}
+        choices={options.map((option) => [option.id, option.label])}
+        value={value.id}
+        words={value.label}
+        onChange={onChange}
+      />
+    );
   }
   return (
     <Picker label={label} placeholder="choose" tone="value" chosen={[value.label]}>
@@ -80,16 +93,36 @@ export function OneOf({ label, options, value, onChange }: OneOfProps) {
   );
 }
 
+/** What a chip shows whose choice is gone. No option has its id, so each can be picked. */
+export const unchosen: Option = { id: '', label: 'Choose…' };
+
+interface Choosing {
+  /** The options are still being asked for. */
+  isPending?: boolean;
+  /** Also in a link that is not saved, no other option may take the place of the one that it names. */
+  isVital?: boolean;
+}
+
 /**
  * Returns the chosen option and its field. The link only picks among the options, so none of its text reaches a statement.
- * If it names none, the choice is the option with the id `usual`, or else the first.
+ * If it names none, the choice is the option with the id `usual`, or else the first. Where that would make a saved insight another one,
+ * the field reports the choice as gone, and the returned option is never drawn.
  */
-export function useChoice<T extends Some<Option>>(name: string, label: string, options: T, usual?: string): [T[number], ReactNode] {
-  const { params, set } = useParams();
-  const chosen = options.find(({ id }) => id === params.get(name)) ?? options.find(({ id }) => id === usual) ?? options[0];
+export function useChoice<T extends Some<Option>>(
+  name: string,
+  label: string,
+  options: T,
+  usual?: string,
+  { isPending, isVital }: Choosing = {},
+): [T[number], ReactNode] {
+  const { params, set, isSaved } = useParams();
+  const linked = options.find(({ id }) => id === params.get(name));
+  const isGone = params.has(name) && !linked && !isPending && (isSaved || isVital);
+  const chosen = linked ?? options.find(({ id }) => id === usual) ?? options[0];
   const field = (
     <>
-      <OneOf label={label} options={options} value={chosen} onChange={(id) => set({ [name]: id })} />
+      <OneOf label={label} options={options} value={isGone ? unchosen : chosen} onChange={(id) => set({ [name]: id })} />
+      {isGone && <Gone what={choiceInWords(params, name)} />}
       <Kept choices={{ [name]: chosen.id }} />
     </>
   );

@@ -3,7 +3,9 @@ import type { ReactNode } from 'react';
 import { quoteName, quoteText, useQuery, type Remote } from '../../api';
 import { useNames, type Names, type Option } from '../../ui';
 import { EventsRow, selectorOf, sharedProperties, usePicking, type Picked } from './events';
-import { Kept, Line, OneOf, named, nothing, splitting, useChoice, useParams, type EventType, type InsightProps } from './form';
+import { Kept, Line, OneOf, named, nothing, splitting, unchosen, useChoice, useParams, type EventType, type InsightProps } from './form';
+import { Gone } from './Gone';
+import { choiceInWords } from './references';
 
 export interface Group extends Option {
   condition: string;
@@ -83,6 +85,8 @@ export interface Chosen {
  * against the mails of all campaigns it would stand for other contacts at other times.
  */
 function useEventGroups({ events }: InsightProps, window: string | undefined): Chosen {
+  const { params, isSaved } = useParams();
+  const namesCampaign = isSaved && (params.get('campaign') ?? '*') !== '*';
   const pick = usePicking(events);
   const control = pick('control', (named(events, controlNames) ?? events[0]).name);
   const others = events.filter((event) => event !== control.types[0]);
@@ -92,7 +96,9 @@ function useEventGroups({ events }: InsightProps, window: string | undefined): C
   const all = { id: '*', label: 'All together', comparison: '' };
   // A filter may name a campaign itself, and a guess would then contradict it.
   const isFiltered = [control, variant].some(({ conditions, omitsTests }) => conditions.length > Number(omitsTests));
-  const [{ comparison, label }, campaignField] = useChoice('campaign', 'Campaign', [all, ...found], isFiltered ? all.id : found[0]?.id);
+  const [{ comparison, label }, campaignField] = useChoice('campaign', 'Campaign', [all, ...found], isFiltered ? all.id : found[0]?.id, {
+    isPending: asked.pending || !window,
+  });
   const groupOf = (picked: Picked) => ofEvents(picked.label, selectorOf(picked, ...(comparison ? [comparison] : [])), window);
   const pair: [Group, Group] = [groupOf(control), groupOf(variant)];
   const fields = (
@@ -103,7 +109,7 @@ function useEventGroups({ events }: InsightProps, window: string | undefined): C
       <Line label="Variant">
         <EventsRow picked={variant} />
       </Line>
-      {property && <Line label="Campaign">{campaignField}</Line>}
+      {(property || namesCampaign) && <Line label="Campaign">{campaignField}</Line>}
     </>
   );
   const isPair = !asked.pending && !asked.error && pair[0].condition !== pair[1].condition;
@@ -119,12 +125,19 @@ function useListedGroups({ events, segments }: InsightProps, way: Way, window: s
   const groups: Group[] =
     way === bySegments ? ofSegments : found.map(({ comparison, ...option }) => ({ ...option, condition: comparison }));
   const none = { ...nothing, condition: '' };
+  const loading = { isPending: way.values && (asked.pending || !window), isVital: way === bySegments };
 
   const [first = none, ...others] = groups;
   const usualControl = groups.find(({ label }) => controlNames.test(label));
-  const [control, controlField] = useChoice('control', 'Control', [first, ...others], usualControl?.id);
+  const [control, controlField] = useChoice('control', 'Control', [first, ...others], usualControl?.id, loading);
   const [second = none, ...rest] = groups.filter((group) => group !== control);
-  const [variant, variantField] = useChoice('variant', 'Variant', [second, ...rest], groups.find(({ label }) => /sent/i.test(label))?.id);
+  const [variant, variantField] = useChoice(
+    'variant',
+    'Variant',
+    [second, ...rest],
+    groups.find(({ label }) => /sent/i.test(label))?.id,
+    loading,
+  );
 
   const sideOf = (role: string, group: Group, field: ReactNode) => {
     if (!event) return { group, field, filters: [] };
@@ -150,7 +163,9 @@ export function useGroups(props: InsightProps, window: string | undefined): Chos
   const ways = [byEvents, bySegments, ...ofValues];
   const hasControlEvent = named(props.events, controlNames) !== undefined;
   const usual = ofValues.find(({ values }) => values && variantNames.test(values.column)) ?? (hasControlEvent ? byEvents : ofValues[0]);
-  const way = ways.find(({ id }) => id === params.get('by')) ?? usual ?? byEvents;
+  const linked = ways.find(({ id }) => id === params.get('by'));
+  const isGone = params.has('by') && !linked;
+  const way = linked ?? usual ?? byEvents;
   const ofEventsChosen = useEventGroups(props, way === byEvents ? window : undefined);
   const listed = useListedGroups(props, way, window);
   const chosen = way === byEvents ? ofEventsChosen : listed;
@@ -160,10 +175,11 @@ export function useGroups(props: InsightProps, window: string | undefined): Chos
   const fields = (
     <>
       <Line label="Groups by">
-        <OneOf label="Groups differ in" options={ways} value={way} onChange={choose} />
+        <OneOf label="Groups differ in" options={ways} value={isGone ? unchosen : way} onChange={choose} />
+        {isGone && <Gone what={choiceInWords(params, 'by')} />}
         <Kept choices={{ by: way.id }} />
       </Line>
-      {chosen.fields}
+      {!isGone && chosen.fields}
     </>
   );
   return { ...chosen, fields };

@@ -1,12 +1,14 @@
 import { useMemo } from 'react';
 import { useAccess, useSchema, type Schema } from '../../api';
 import { FormContext } from '../../builder/rows/context';
-import { Card, Empty, Loaded, MenuButton, Page, Tabs, href, navigate, useRoute } from '../../ui';
+import { ownDoings, useRoles, type EventRole } from '../../mail/roles';
+import { Empty, Loaded, MenuButton, Page, Tabs, href, navigate, useRoute } from '../../ui';
 import { useSegmentOptions } from '../../ui/segments';
 import { Cohorts } from './Cohorts';
 import { Experiment } from './Experiment';
 import { Frequency } from './Frequency';
 import { Hours } from './Hours';
+import { Impossible } from './InsightView';
 import { Lifecycle } from './Lifecycle';
 import { OverTime } from './OverTime';
 import { Paths } from './Paths';
@@ -43,7 +45,8 @@ export default function InsightsPage() {
   const isList = path[0] === savedTab.id;
   const name = params.get('name');
   const kept = Object.fromEntries([...params].filter(([key]) => sharedChoices.includes(key)));
-  const questions = (schema.data ? questionsOf(schema.data) : []).map(({ kind, choices, ...words }) => ({
+  const roles = useRoles().data;
+  const questions = (schema.data && roles ? questionsOf(schema.data, roles) : []).map(({ kind, choices, ...words }) => ({
     ...words,
     onAction: () => navigate(href(['insights', kind], choices)),
   }));
@@ -73,22 +76,35 @@ export default function InsightsPage() {
   );
 }
 
+function ownConditions(roles: EventRole[], type: string): string[] | undefined {
+  const all = roles.filter(({ event }) => event === type);
+  const own = ownDoings(all);
+  if (own.length === all.length) return [];
+  return own.length === 0 ? undefined : [`(${own.map(({ filter }) => `(${filter})`).join(' OR ')})`];
+}
+
 function Asking({ schema, Insight }: { schema: Schema; Insight: (typeof insights)[number]['Insight'] }) {
   const segments = useSegmentOptions();
   const mayUsePersonal = useAccess().can('personal');
   const form = useMemo(() => ({ schema }), [schema]);
-  const [first, ...others] = schema.event_types;
+  const roles = useRoles();
+  const types = useMemo(
+    () => schema.event_types.map((type) => ({ ...type, own: ownConditions(roles.data ?? [], type.name) })),
+    [schema, roles.data],
+  );
+  const [first, ...others] = types;
   const attributes = schema.attributes.filter(({ personal }) => mayUsePersonal || !personal);
   if (!first) {
     return (
-      <Card>
+      <Impossible>
         <Empty title="There are no events yet">
           Insights are about what contacts do, such as visits and purchases.
           <a href={href(['data'])}>Load a file of events</a>
         </Empty>
-      </Card>
+      </Impossible>
     );
   }
+  if (!roles.data) return <Loaded remote={roles}>{() => null}</Loaded>;
   return (
     <FormContext value={form}>
       <Loaded remote={segments}>{(all) => <Insight events={[first, ...others]} attributes={attributes} segments={all} />}</Loaded>

@@ -4,7 +4,9 @@ import { isNumeric, quoteName } from '../../api';
 import { Add, Remove } from '../../builder/rows/chips';
 import { useNames, type Option } from '../../ui';
 import { sharedProperties, type Picked } from './events';
-import { Kept, OneOf, named, useParams, type Changes, type EventType } from './form';
+import { Kept, OneOf, named, unchosen, useParams, type Changes, type EventType } from './form';
+import { Gone } from './Gone';
+import { choiceInWords } from './references';
 import { countContacts, type Column } from './statement';
 
 const kinds = [
@@ -127,16 +129,22 @@ function read(params: URLSearchParams, key: string, properties: Properties, offe
     .map(({ name }) => ({ id: quoteName(name), label: names(name) }));
   const pers = [each, { id: 'contact', label: 'contact' }, ...units];
   const per = (kind.id === 'avg' && pers.find(({ id }) => id === params.get(`${key}.per`))) || each;
-  return { possible, kind, amount, operands: operands.map(optionOf), pers, per, revenue, order };
+  const isUnmet = {
+    [key]: linkedKind !== undefined && (linkedKind !== kind.id || (linkedProperty !== undefined && !property)),
+    [`${key}.other`]: params.has(`${key}.other`) && kind.id !== 'distinct' && operands.length > 0 && !other,
+    [`${key}.per`]: kind.id === 'avg' && (params.get(`${key}.per`) ?? each.id) !== per.id,
+  };
+  const unmet = Object.keys(isUnmet).filter((name) => isUnmet[name]);
+  return { unmet, possible, kind, amount, operands: operands.map(optionOf), pers, per, revenue, order };
 }
 
 /** Returns a function that reads the measure of some events from the link, and gives its field. */
 export function useMeasuring(offered: readonly string[] = kinds.map(({ id }) => id), words: Record<string, string> = {}) {
-  const { params, set } = useParams();
+  const { params, set, isSaved } = useParams();
   const names = useNames();
   return (key: string, events: Picked): [Measure, ReactNode] => {
     const nameOf = (property: string) => names.property(events.draft.names, property);
-    const { possible, kind, amount, operands, pers, per, revenue, order } = read(
+    const { unmet, possible, kind, amount, operands, pers, per, revenue, order } = read(
       params,
       key,
       sharedProperties(events.types),
@@ -164,35 +172,44 @@ export function useMeasuring(offered: readonly string[] = kinds.map(({ id }) => 
     );
     const kindLabel = words[kind.id] ?? kind.label;
     const choices = measureChanges(key, present);
-    const field = (
-      <span className="phrase">
-        <OneOf label="Measure" options={[...options, ...shortcuts]} value={{ id: kind.id, label: kindLabel }} onChange={choose} />
-        {amount && operand('Value', amount.property, (property) => changeAmount({ property }))}
-        {amount?.sign && amount.other !== undefined && (
-          <>
-            <OneOf
-              label="Sign"
-              options={signs}
-              value={amount.sign}
-              onChange={(id) => changeAmount({ sign: signs.find((s) => s.id === id) })}
-            />
-            {operand('Second value', amount.other, (other) => changeAmount({ other }))}
-            <Remove label="Remove the second value" onPress={() => changeAmount({ sign: undefined, other: undefined })} />
-          </>
-        )}
-        {amount && !amount.sign && kind.id !== 'distinct' && operands.length > 1 && (
-          <Add onPress={() => changeAmount({ sign: signs[0], other: operands.find(({ id }) => id !== amount.property)?.id })}>
-            calculate
-          </Add>
-        )}
-        {kind.id === 'avg' && (
-          <>
-            per <OneOf label="Per" options={pers} value={per} onChange={(id) => change({ per: id })} />
-          </>
-        )}
-        <Kept choices={choices} />
-      </span>
-    );
+    const gone = isSaved && events.gone.length === 0 ? unmet : [];
+    const field =
+      gone.length > 0 ? (
+        <>
+          <OneOf label="Measure" options={[...options, ...shortcuts]} value={unchosen} onChange={choose} />
+          {gone.map((name) => (
+            <Gone key={name} what={choiceInWords(params, name)} />
+          ))}
+        </>
+      ) : (
+        <span className="phrase">
+          <OneOf label="Measure" options={[...options, ...shortcuts]} value={{ id: kind.id, label: kindLabel }} onChange={choose} />
+          {amount && operand('Value', amount.property, (property) => changeAmount({ property }))}
+          {amount?.sign && amount.other !== undefined && (
+            <>
+              <OneOf
+                label="Sign"
+                options={signs}
+                value={amount.sign}
+                onChange={(id) => changeAmount({ sign: signs.find((s) => s.id === id) })}
+              />
+              {operand('Second value', amount.other, (other) => changeAmount({ other }))}
+              <Remove label="Remove the second value" onPress={() => changeAmount({ sign: undefined, other: undefined })} />
+            </>
+          )}
+          {amount && !amount.sign && kind.id !== 'distinct' && operands.length > 1 && (
+            <Add onPress={() => changeAmount({ sign: signs[0], other: operands.find(({ id }) => id !== amount.property)?.id })}>
+              calculate
+            </Add>
+          )}
+          {kind.id === 'avg' && (
+            <>
+              per <OneOf label="Per" options={pers} value={per} onChange={(id) => change({ per: id })} />
+            </>
+          )}
+          <Kept choices={choices} />
+        </span>
+      );
     const label = [kindLabel, amount && amountOf(amount, nameOf, 'label'), present.per && `per ${per.label}`].filter(Boolean).join(' ');
     const needs = [
       ...(amount ? [{ value: amountOf(amount, quoteName), label: amountOf(amount, nameOf, 'label') }] : []),

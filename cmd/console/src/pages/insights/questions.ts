@@ -1,5 +1,6 @@
 // The questions that most people begin with, as far as the base's names show how to ask them.
 import { isNumeric, quoteName, type Schema } from '../../api';
+import { ownDoings, unexplained, type EventRole } from '../../mail/roles';
 import { named, purchaseNames, splitting } from './form';
 import { orderIn, revenueIn } from './measure';
 import { firstOrAgain } from './split';
@@ -24,8 +25,12 @@ const ask = (label: string, description: string, kind: string, choices: Question
 const hasRevenue = ({ properties }: Schema['event_types'][number]) =>
   revenueIn(properties.filter(({ type }) => isNumeric(type))) !== undefined;
 
-function ofActivity({ event_types: events }: Schema): Entry[] {
-  const activity = named(events, /^(page_?)?(view|visit)/i, /session|log.?in|active/i, ...purchaseNames) ?? events[0];
+function ofActivity(schema: Schema, roles: EventRole[]): Entry[] {
+  const events = schema.event_types.filter(({ name }) => ownDoings(roles).some(({ event }) => event === name));
+  const open = unexplained(roles, schema);
+  const activity =
+    named(events, /^(page_?)?(view|visit)/i, /session|log.?in|active/i, ...purchaseNames) ??
+    events.find(({ name }) => !open.includes(name));
   if (!activity) return [];
   const event = activity.name;
   const active = { event, measure: 'contacts' };
@@ -68,4 +73,5 @@ function ofSales({ event_types: events, attributes }: Schema): Entry[] {
   ];
 }
 
-export const questionsOf = (schema: Schema): Question[] => [...ofSales(schema), ...ofActivity(schema)].flatMap((entry) => entry || []);
+export const questionsOf = (schema: Schema, roles: EventRole[]): Question[] =>
+  [...ofSales(schema), ...ofActivity(schema, roles)].flatMap((entry) => entry || []);

@@ -8,7 +8,7 @@ import { inSentence } from './form';
 import { Contacts, nothingFits, type Drawn } from './InsightView';
 import { aggregateOf, type Measure } from './measure';
 import type { Extent } from './period';
-import { allOf, countContacts, during, missingValue, overEvents, where, type Ask } from './statement';
+import { allOf, countContacts, countEach, during, missingValue, overEvents, where, type Ask } from './statement';
 import { runningSums } from './sums';
 import { numberIn, type Frame } from './totals';
 
@@ -41,7 +41,13 @@ interface Cohort {
   returns: Return[];
 }
 
-async function cohortsOf({ start, then, grain, among, extent, measure }: Question, ask: Ask, range: Range): Promise<Cohort[]> {
+interface Cohorts {
+  cohorts: Cohort[];
+  /** The caller's minimum hides whole cohorts. */
+  lacksSome: boolean;
+}
+
+async function cohortsOf({ start, then, grain, among, extent, measure }: Question, ask: Ask, range: Range): Promise<Cohorts> {
   const periodOf = (time: string) => `date_trunc('${grain}', ${time})`;
   const began = (time: string) => `${time} >= ${quoteText(range.from)} AND ${time} < ${quoteText(shift(range.to, 'day', 1))}`;
   const [sizes, active] = await Promise.all([
@@ -69,7 +75,7 @@ async function cohortsOf({ start, then, grain, among, extent, measure }: Questio
     ]),
   );
   const missing = { count: missingValue(active), value: missingValue(active) };
-  return sizes.rows.map((row) => {
+  const cohorts = sizes.rows.map((row) => {
     const cohort = textOf(row[0]);
     const periods = periodsIn({ from: cohort, to: later(extent.to, cohort) }, grain).slice(0, maxAges);
     const found = periods.map((period) => cells.get(`${cohort} ${period}`) ?? missing);
@@ -82,21 +88,29 @@ async function cohortsOf({ start, then, grain, among, extent, measure }: Questio
     }));
     return { period: cohort, size: textOf(row[1]), returns };
   });
+  // The server warns of the minimum also where it has left nothing out, so the total decides.
+  const [total] = missingValue(sizes) === null ? await countEach(ask, [began(start.ofContact)], among.ofContact) : [];
+  return { cohorts, lacksSome: total !== undefined && Number(total) !== cohorts.reduce((sum, { size }) => sum + Number(size), 0) };
 }
 
 const amountText = (amount: number) => (Number.isNaN(amount) ? '–' : formatNumber(amount.toFixed(2)));
 
-/** The share that came back at an age, or the sum for each contact, of all cohorts for which that period is over. */
-function averageAt({ measure }: Question, cohorts: Cohort[], age: number): number {
+/**
+ * The share that came back at an age, or the sum for each contact, of all cohorts for which that period is over. It is NaN without such
+ * cohorts. It is null if a part of it is hidden: the hidden numbers are the smallest, so the average of the rest would be too high.
+ */
+function averageAt({ measure }: Question, { cohorts, lacksSome }: Cohorts, age: number): number | null {
   const field = measure ? 'sum' : 'count';
-  const known = cohorts.filter(({ returns }) => returns[age]?.isOver && returns[age][field] !== null);
+  const known = cohorts.filter(({ returns }) => returns[age]?.isOver);
+  if (lacksSome || known.some(({ returns }) => returns[age]?.[field] === null)) return null;
   const sum = (of: (cohort: Cohort) => unknown) => known.reduce((total, cohort) => total + Number(of(cohort)), 0);
   return sum(({ returns }) => returns[age]?.[field]) / sum(({ size }) => size);
 }
 
-function conclusionOf(question: Question, cohorts: Cohort[]): string {
+function conclusionOf(question: Question, cohorts: Cohorts): string | undefined {
   const { then, grain, measure } = question;
-  const [next, third] = [averageAt(question, cohorts, 1), averageAt(question, cohorts, 3)];
+  const [next, third] = [averageAt(question, cohorts, 1), averageAt(question, cohorts, 3) ?? NaN];
+  if (next === null) return undefined;
   if (Number.isNaN(next)) return `No cohort has had a whole ${grain} after its first yet.`;
   const afterwards = Number.isNaN(third) ? '' : `, and ${(measure ? amountText : formatShare)(third)} three ${grain}s later`;
   if (measure) return `On average, the ${inSentence(measure.label)} per contact is ${amountText(next)} one ${grain} later${afterwards}.`;
@@ -106,7 +120,8 @@ function conclusionOf(question: Question, cohorts: Cohort[]): string {
 export async function drawRetention(question: Question, ask: Ask): Promise<Drawn> {
   const { start, then, grain, among, showsCounts, measure } = question;
   const range = { ...question.range, from: later(question.range.from, periodsIn(question.range, grain, maxCohorts)[0] ?? '') };
-  const cohorts = await cohortsOf(question, ask, range);
+  const found = await cohortsOf(question, ask, range);
+  const { cohorts } = found;
   if (cohorts.length === 0) return nothingFits;
 
   const rows = cohorts.map(({ period: cohort, size, returns }) => {
@@ -137,7 +152,7 @@ export async function drawRetention(question: Question, ask: Ask): Promise<Drawn
   const ages = cohorts[0]?.returns.map((_, age) => (age === 0 ? `Same ${grain}` : `+${age}`)) ?? [];
   const averages = ages.map((_, age): HeatCell => ({
     value: null,
-    text: (measure ? amountText : formatShare)(averageAt(question, cohorts, age)),
+    text: (measure ? amountText : formatShare)(averageAt(question, found, age) ?? NaN),
     look: 'total',
   }));
   // The first period is often everybody, and would leave all others pale.
@@ -145,6 +160,8 @@ export async function drawRetention(question: Question, ask: Ask): Promise<Drawn
   const remarks = [
     cohorts.some(({ returns }) => returns.some(({ isOver }) => !isOver)) &&
       `* The events end within this ${grain}, so it is left out of the average.`,
+    ages.some((_, age) => averageAt(question, found, age) === null) &&
+      'There is no average where small numbers are hidden, since that of the rest would be too high.',
     range.from > question.range.from && `These are the latest ${maxCohorts} cohorts.`,
   ];
   const inSheet = (cell: Return | undefined, size: string) => {
@@ -153,7 +170,7 @@ export async function drawRetention(question: Question, ask: Ask): Promise<Drawn
   };
   const unit = measure ? 'Per contact up to' : showsCounts ? 'Contacts in' : '% in';
   return {
-    conclusion: conclusionOf(question, cohorts),
+    conclusion: conclusionOf(question, found),
     picture: (
       <>
         <Heatmap

@@ -1,5 +1,7 @@
 // Saved insights. A shared one is a row of a look-up of the base, and any other is in the browser's storage.
-import { quoteText, textOf, useAccess, useClient, useRemote, useSchema, type Remote } from '../../api';
+import { quoteText, storedOf, textOf, useAccess, useClient, useRemote, useSchema, type Remote } from '../../api';
+import { inPart } from '../../api/partly';
+import { followed, withIds } from './following';
 
 export type Place = 'shared' | 'browser';
 
@@ -8,7 +10,7 @@ export interface Saved {
   place: Place;
   /** The part of the link that names the kind of insight. */
   kind: string;
-  /** The parameters of the link. */
+  /** The parameters of the link, with today's names. */
   choices: string;
 }
 
@@ -46,11 +48,14 @@ export function useShelf(): Shelf {
   const maySeeShared = access.can('read') && (access.can('personal') || !schema?.attributes.some(({ personal }) => personal));
   const mayShare = maySeeShared && access.can('ingest') && (exists || access.can('define'));
 
-  const all = useRemote(JSON.stringify([storageKey, exists, maySeeShared]), async (_, signal) => {
+  const all = useRemote(schema ? JSON.stringify([storageKey, exists, maySeeShared, storedOf(schema).Version]) : null, async (_, signal) => {
     const answer = exists && maySeeShared ? await client.query(`SELECT ${lookupKey}, kind, choices FROM ${lookup}`, { signal }) : undefined;
     const rows = answer?.rows.map((row) => row.map(textOf)) ?? [];
     const shared = rows.map(([name = '', kind = '', choices = '']): Saved => ({ name, kind, choices, place: 'shared' }));
-    return [...shared, ...inBrowser(storageKey)].sort((a, b) => a.name.localeCompare(b.name));
+    const current = [...shared, ...inBrowser(storageKey)].map((saved) =>
+      schema ? { ...saved, choices: followed(saved.choices, schema) } : saved,
+    );
+    return current.sort((a, b) => a.name.localeCompare(b.name));
   });
   const replaceInBrowser = (name: string, ...by: Saved[]) =>
     localStorage.setItem(storageKey, JSON.stringify([...inBrowser(storageKey).filter((saved) => saved.name !== name), ...by]));
@@ -58,12 +63,14 @@ export function useShelf(): Shelf {
     all,
     maySeeShared,
     mayShare,
-    put: async (saved) => {
+    put: async (given) => {
+      const saved = schema ? { ...given, choices: withIds(given.choices, schema) } : given;
       if (saved.place === 'browser') return replaceInBrowser(saved.name, saved);
       if (!exists) await client.query(`CREATE LOOKUP IF NOT EXISTS ${lookup} (kind TEXT, choices TEXT) KEY ${lookupKey}`);
-      await client.query(
+      const storing = client.query(
         `UPSERT LOOKUP ${lookup} ${quoteText(saved.name)} (kind = ${quoteText(saved.kind)}, choices = ${quoteText(saved.choices)})`,
       );
+      await (exists ? storing : inPart('the base now has a place for shared insights, but this one may not be in it', storing));
     },
     remove: async ({ name, place }) => {
       if (place === 'browser') return replaceInBrowser(name);

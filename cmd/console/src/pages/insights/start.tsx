@@ -68,7 +68,7 @@ export function useStarts({ events, attributes }: InsightProps, pair: [Group, Gr
       .map(({ name }) => ({ id: `attribute ${name}`, label: `after their ${words.attribute(name)}`, instant: quoteName(name) })),
   ];
   const usual = whenFrozen[0] ?? mailOrHeldOut[0] ?? (mail === undefined ? undefined : afterEvent(mail));
-  const [start, startField] = useChoice('start', 'Count after', options, usual?.id);
+  const [start, startField] = useChoice('start', 'Count after', options, usual?.id, { isPending: frozen.pending });
 
   const [control, variant] = pair ?? [];
   if (control?.selector && variant?.selector) {

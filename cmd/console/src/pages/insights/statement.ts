@@ -1,7 +1,8 @@
 // The parts that the statements of insights share.
-import { quoteName, quoteText, textOf, type Answer } from '../../api';
+import { RequestError, quoteName, quoteText, textOf, type Answer } from '../../api';
 import type { Range } from './calendar';
 import type { Picked } from './events';
+import type { EventType } from './form';
 
 /** Runs a statement that reads. */
 export type Ask = (statement: string) => Promise<Answer>;
@@ -14,15 +15,24 @@ export const during = ({ from, to }: Range) => `DURING ${quoteText(from)} TO ${q
 /** Counts the contacts of each condition, among some. A number that the caller's minimum hides is null. */
 export async function countEach(ask: Ask, conditions: string[], ofContact: string[]): Promise<(string | null)[]> {
   const columns = conditions.map((condition, i) => `count(*) FILTER (WHERE ${condition}) AS count_${i + 1}`);
-  const { rows } = await ask(`SELECT\n  ${columns.join(',\n  ')}\nFROM contacts${where(ofContact)}`);
-  return conditions.map((_, i) => rows[0]?.[i] ?? null).map((cell) => (cell === null ? null : textOf(cell)));
+  const countAt = ({ rows }: Answer, i: number) => textOf(rows[0]?.[i]) || null;
+  try {
+    const answer = await ask(`SELECT\n  ${columns.join(',\n  ')}\nFROM contacts${where(ofContact)}`);
+    return conditions.map((_, i) => countAt(answer, i));
+  } catch (error) {
+    if (!(error instanceof RequestError && error.code === 'FORBIDDEN')) throw error;
+  }
+  // A caller with a minimum is refused FILTER.
+  const counts: (string | null)[] = [];
+  for (const condition of conditions) counts.push(countAt(await ask(`COUNT ${allOf([`(${condition})`, ...ofContact])}`), 0));
+  return counts;
 }
 
 /** Writes a value of an event for an aggregate. */
 export type Column = (expression: string) => string;
 
 interface OverEvents {
-  events: Pick<Picked, 'types' | 'conditions'>;
+  events: Pick<Picked, 'types' | 'conditions' | 'draft'>;
   conditions: string[];
   /** The terms of the groups, which are the first columns. */
   groups?: string[];
@@ -34,10 +44,11 @@ interface OverEvents {
 /** Writes a statement that aggregates events. A table has one type, so the rows of several are put together first. */
 export function overEvents({ events, conditions, groups = [], aggregates, order = '' }: OverEvents): string {
   // With an alias for the row, the name of a type means all such events of the row's contact.
-  const from = (type: string) => `FROM ${quoteName(type)} AS this_event${where([...events.conditions, ...conditions])}`;
+  const from = ({ name, own = ['FALSE'] }: EventType) =>
+    `FROM ${quoteName(name)} AS this_event${where([...(events.draft.any ? own : []), ...events.conditions, ...conditions])}`;
   const end = `${groups.length > 0 ? `\nGROUP BY ${groups.map((_, i) => i + 1).join(', ')}` : ''}${order && ` ${order}`}`;
   const columns = (column: Column) => [...groups.map(column), ...aggregates(column)].join(', ');
-  if (events.types.length === 1) return `SELECT ${columns((expression) => expression)}\n${from(events.types[0].name)}${end}`;
+  if (events.types.length === 1) return `SELECT ${columns((expression) => expression)}\n${from(events.types[0])}${end}`;
 
   const needed = ['time'];
   const outer = columns((expression) => {
@@ -45,7 +56,7 @@ export function overEvents({ events, conditions, groups = [], aggregates, order 
     return `value_${needed.indexOf(expression)}`;
   });
   const inner = needed.map((expression, i) => `${expression} AS value_${i}`).join(', ');
-  const parts = events.types.map(({ name }) => `SELECT ${inner} ${from(name)}`);
+  const parts = events.types.map((type) => `SELECT ${inner} ${from(type)}`);
   return `SELECT ${outer}\nFROM (\n${parts.join('\nUNION ALL\n')}\n) AS all_events${end}`;
 }
 
