@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { Client } from '../../api';
-import { cellsOf, textOfFile } from './lists/cells';
+import { cellsOf, isRun, textOfFile } from './lists/cells';
+import { everyColumn, match, valuesOf } from './lists/match';
 import { createStatement, type Saved } from './saved';
 import { segmentsNamedIn } from './uses';
 import { nothingWatched, watch } from './watch';
@@ -45,6 +46,32 @@ test.each([
   ['a\t\tb,c\n', [['a', '', 'b,c']]],
   ['"Ann" <a@x.de>, 5" disk', [['"Ann" <a@x.de>', '5" disk']]],
 ])('the list %j has its cells', (text, cells) => expect(cellsOf(text)).toEqual(cells));
+
+test.each([
+  'a@x.de\nDoe, Jo <b@x.de>\nc@x.de',
+  'Doe, Jo <a@x.de>\nb@x.de, c@x.de',
+  '"Doe, Jo" <a@x.de>; Roe, Al <b@x.de>\nc@x.de',
+  "mailto:a@x.de?subject=Hi\n'b@x.de'\n“c@x.de”",
+  'MAILTO:a%40x.de,b@x.de\n(c@x.de).',
+  '"a@x.de", "b@x.de"\n<mailto:c@x.de>',
+  'a@x.de/b@x.de | \u200bc@x.de.',
+])('the pasted text %j is a run of three addresses', (text) => {
+  expect(isRun(cellsOf(text))).toBe(true);
+  expect(valuesOf(cellsOf(text), everyColumn)).toEqual(['a@x.de', 'b@x.de', 'c@x.de']);
+});
+
+test('an address is kept whole, also a mistyped one', () => {
+  const text = 'o\'brien+x@x.de ann@ b@@x.de\n"jo doe"@x.de';
+  expect(valuesOf(cellsOf(text), everyColumn)).toEqual(["o'brien+x@x.de", 'ann@', 'b@@x.de', '"jo doe"@x.de']);
+});
+
+test('the addresses of a table that are not in the chosen column are listed', async () => {
+  const answer = JSON.stringify({ columns: [], rows: [['c1', 'a@x.de']] });
+  const client = new Client(() => Promise.resolve(new Response(answer)), 'shop');
+  const cells = cellsOf('name,email\nAnn,a@x.de\nDoe, Jo,b@x.de');
+  const matched = await match(client, cells, { column: 1, key: { name: 'email', type: 'TEXT' } }, new AbortController().signal);
+  expect(matched).toMatchObject({ ids: ['c1'], misses: ['Jo'], passedOver: ['b@x.de'] });
+});
 
 test('a file is read in the encodings of Excel, and a workbook is no text', () => {
   const files = [[0xff, 0xfe, 0xe9, 0], [0xef, 0xbb, 0xbf, 0xc3, 0xa9], [0xe9], [0x50, 0x4b, 3, 4, 0]];

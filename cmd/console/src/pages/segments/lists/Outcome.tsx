@@ -13,11 +13,26 @@ function remarksOn({ heading, repeats, shared, blanks }: Matched): string[] {
   ].filter((remark) => remark !== false);
 }
 
-/** Whom a list finds, and which of its values find nobody. */
-export function Outcome({ matched }: { matched: Matched }) {
-  const { ids, misses } = matched;
+function Values({ label, values }: { label: string; values: string[] }) {
+  return (
+    <ul className="misses" aria-label={label} tabIndex={0}>
+      {values.slice(0, missesShown).map((value) => (
+        <li key={value}>
+          <Plain>{value}</Plain>
+        </li>
+      ))}
+      {values.length > missesShown && <li className="muted">and {formatNumber(values.length - missesShown)} more</li>}
+    </ul>
+  );
+}
+
+const save = (title: string, values: string[]) =>
+  download(new Blob([csvOf({ head: [title], texts: 1, rows: values.map((value) => [value]) })]), `${title.replaceAll(' ', '-')}.csv`);
+
+/** Whom a list finds, which of its values find nobody, and which addresses are not looked for. */
+export function Outcome({ matched, onEveryColumn }: { matched: Matched; onEveryColumn: () => void }) {
+  const { ids, misses, passedOver } = matched;
   const remarks = remarksOn(matched).join(' ');
-  const save = () => download(new Blob([csvOf({ head: ['not found'], texts: 1, rows: misses.map((value) => [value]) })]), 'not-found.csv');
   return (
     <>
       <Figures
@@ -33,20 +48,26 @@ export function Outcome({ matched }: { matched: Matched }) {
       )}
       {misses.length > 0 && (
         <>
-          <ul className="misses" aria-label="Not found" tabIndex={0}>
-            {misses.slice(0, missesShown).map((value) => (
-              <li key={value}>
-                <Plain>{value}</Plain>
-              </li>
-            ))}
-          </ul>
+          <Values label="Not found" values={misses} />
           <div className="row">
-            <Button onPress={save}>Download the {formatNumber(misses.length)} not found</Button>
+            <Button onPress={() => save('not found', misses)}>Download the {formatNumber(misses.length)} not found</Button>
             <p className="muted small">
               They are left out. To make contacts of them, <a href={href(['data', 'load'])}>load them under Data</a> first.
             </p>
           </div>
         </>
+      )}
+      {passedOver.length > 0 && (
+        <details open={passedOver.length < ids.length}>
+          <summary>{formatCount(passedOver.length, 'address in another column is', 'addresses in other columns are')} not used</summary>
+          <div className="stack">
+            <Values label="In other columns" values={passedOver} />
+            <div className="row">
+              <Button onPress={onEveryColumn}>Use all columns</Button>
+              <Button onPress={() => save('in other columns', passedOver)}>Download them</Button>
+            </div>
+          </div>
+        </details>
       )}
     </>
   );

@@ -29,14 +29,22 @@ async function readFile(file: File): Promise<string> {
   return text;
 }
 
-/** The id, and the attributes that the caller may find contacts by. Those that look like keys come first. */
-function useKeys(): { all: Key[]; likely: Key[] } {
+/** The id, and the attributes that the caller may find contacts by. The base's addresses, and those that look like keys, come first. */
+function useKeys(): { all: Key[]; likely: Key[]; hasHidden: boolean } {
   const mayUsePersonal = useAccess().can('personal');
-  const usable = (useSchema().data?.attributes ?? []).filter(
+  const attributes = useSchema().data?.attributes ?? [];
+  const addresses = Object.values(useRemote('address attributes', (client, signal) => client.addressAttributes(signal)).data ?? {});
+  const usable = attributes.filter(
     ({ type, personal, computed }) => (type === 'TEXT' || type === 'INT') && !computed && (mayUsePersonal || !personal),
   );
-  const likely = usable.filter(({ name }) => /mail|phone|mobile|user|login|((^|[ _.-])(id|no|nr|number)|[a-z](id|no))$/i.test(name));
-  return { all: [byId, ...likely, ...usable.filter((key) => !likely.includes(key))], likely: [byId, ...likely].slice(0, keysTried) };
+  const named = usable.filter(({ name }) => /mail|phone|mobile|user|login|((^|[ _.-])(id|no|nr|number)|[a-z](id|no))$/i.test(name));
+  const likely = [...new Set([...usable.filter(({ name }) => addresses.includes(name)), ...named])];
+  const hasHidden = !mayUsePersonal && attributes.some(({ personal }) => personal);
+  return {
+    hasHidden,
+    all: [byId, ...likely, ...usable.filter((key) => !likely.includes(key))],
+    likely: [byId, ...likely].slice(0, keysTried),
+  };
 }
 
 function columnOptions(cells: Cells) {
@@ -79,6 +87,8 @@ export function usePeople(first?: File): { fields: ReactNode; matched: Matched |
   });
   const column = chosen.column ?? result.data?.column;
   const key = chosen.key ?? result.data?.key;
+  const lacksRole =
+    keys.hasHidden && result.data !== undefined && !result.data.isAmbiguous && !result.data.matched?.hits && source.text.includes('@');
 
   const fields = (
     <>
@@ -133,11 +143,14 @@ export function usePeople(first?: File): { fields: ReactNode; matched: Matched |
           />
         </div>
       )}
+      {lacksRole && (
+        <Notice tone="warning">Finding contacts by their address needs the role personal, which you lack. Give their IDs instead.</Notice>
+      )}
       <Loaded remote={result}>
         {({ matched, isAmbiguous }) =>
           matched ? (
-            <Outcome matched={matched} />
-          ) : (
+            <Outcome matched={matched} onEveryColumn={() => setChosen({ key, column: everyColumn })} />
+          ) : lacksRole ? null : (
             <Notice tone="warning">
               {isAmbiguous ? 'The list can be read in two ways, which find different contacts.' : 'The first rows find no contact.'} Choose
               above what the values are.

@@ -27,16 +27,54 @@ export function cellsOf(text: string): Cells {
   return rows.filter((row) => row.some((value) => value !== ''));
 }
 
-const address = /[^\s<>,;"]+@[^\s<>,;"]+/g;
+/** A word with an @. A name in quotes may stand before the @, and may have blanks. */
+const wordWithAt = /(?:"[^"@]+"|[^\s<>,;|()[\]"“”„«»]*)@[^\s<>,;|()[\]"“”„«»]*/gu;
 
-/** The values in a cell: the address of "Ann <ann@example.com>", each of several addresses, or else the cell itself. */
-export function valuesIn(cell: string): string[] {
-  return cell.match(address) ?? (cell === '' ? [] : [cell]);
+function decoded(link: string): string {
+  try {
+    return decodeURIComponent(link);
+  } catch {
+    return link;
+  }
 }
 
-/** One line, or nothing but addresses, is a run of values and no table. */
+/** Takes off what surrounds an address in a text: quotes, a label, the end of a sentence, and the subject of a link. */
+const unwrapped = (word: string) =>
+  word
+    .replace(/^['‘’`*]*(?:(?:mailto|smtp|e-?mail|to|b?cc):['‘’]?)?/i, '')
+    .replace(/(@[^?]*)\?.*/, '$1')
+    .replace(/['‘’`*.:!]+$/, '');
+
+/** The addresses in a cell, such as that of "Ann <ann@example.com>". A mistyped one is among them, so that it is listed as not found. */
+export function addressesIn(cell: string): string[] {
+  if (!/@|%40/.test(cell)) return [];
+  const text = cell.replace(/\p{Cf}/gu, '').replace(/mailto:[^\s?]+/gi, decoded);
+  return (text.replace(/(@[^\s@/]+)\/(?=[^\s@/]+@)/g, '$1 ').match(wordWithAt) ?? []).map(unwrapped);
+}
+
+/** The values in a cell: its addresses, or else the cell itself. */
+export function valuesIn(cell: string): string[] {
+  const addresses = addressesIn(cell);
+  return addresses.length > 0 || cell === '' ? addresses : [cell];
+}
+
+const hasAddress = (cell: string) => cell.includes('@');
+
+/** The values of a whole row. The comma in "Doe, Jo <jo@example.com>" has split a name, whose first part is no value. */
+export function valuesInRow(row: string[]): string[] {
+  return row.flatMap((cell, i) => (!hasAddress(cell) && /^[^<@]+<.*@/.test(row[i + 1] ?? '') ? [] : valuesIn(cell)));
+}
+
+/** A run of values is no table: it is one line, has nothing but addresses, or has lines of unlike forms with addresses in several places. */
 export function isRun(cells: Cells): boolean {
-  return cells.length === 1 || cells.every((row) => row.every((cell) => cell === '' || cell.includes('@')));
+  if (cells.length === 1 || cells.every((row) => row.every((cell) => cell === '' || hasAddress(cell)))) return true;
+  const [first = []] = cells;
+  const hasHeadings = first.length > 1 && !first.some(hasAddress);
+  const places = new Set(cells.flatMap((row) => row.flatMap((cell, i) => (hasAddress(cell) ? i : []))));
+  const fitsFirst = (row: string[]) =>
+    row.length === first.length &&
+    row.every((cell, i) => cell === '' || first[i] === '' || hasAddress(cell) === hasAddress(first[i] ?? ''));
+  return !hasHeadings && places.size > 1 && !cells.every(fitsFirst);
 }
 
 /** Decodes a file. Excel writes UTF-16 with a mark, UTF-8, or the code page of Western Europe. Undefined if it is no text. */

@@ -1,6 +1,6 @@
 // Finds the contacts that the values of a list stand for.
 import { quoteName, textOf, type Client } from '../../../api';
-import { isRun, valuesIn, type Cells } from './cells';
+import { addressesIn, isRun, valuesIn, valuesInRow, type Cells } from './cells';
 
 /** What the values are compared with: id, or an attribute. */
 export interface Key {
@@ -38,7 +38,7 @@ async function find(client: Client, key: Key, values: string[], signal: AbortSig
 export const everyColumn = -1;
 
 export function valuesOf(cells: Cells, column: number): string[] {
-  return cells.flatMap((row) => (column === everyColumn ? row : [row[column] ?? '']).flatMap(valuesIn));
+  return cells.flatMap((row) => (column === everyColumn ? valuesInRow(row) : valuesIn(row[column] ?? '')));
 }
 
 export interface Reading {
@@ -89,6 +89,8 @@ export interface Matched {
   /** How many different values found a contact. */
   hits: number;
   misses: string[];
+  /** The addresses that stand only in other columns. */
+  passedOver: string[];
   /** How many values were there before. */
   repeats: number;
   /** How many values several contacts have. */
@@ -104,14 +106,22 @@ export async function match(client: Client, cells: Cells, { column, key }: Readi
   const found = await find(client, key, all, signal);
   const [first = ''] = all;
   // Only a value that finds nobody can be a heading, so no contact is lost by the guess.
-  const isHeading = !isRun(cells) && !found.has(folded(first)) && /^[^\d@]+$/.test(first);
+  const isHeading = (!isRun(cells) || (cells.length > 1 && cells[0]?.length === 1)) && !found.has(folded(first)) && /^[^\d@]+$/.test(first);
   const values = isHeading ? all.slice(1) : all;
   const distinct = [...new Map(values.map((value) => [folded(value), value]))];
   const contacts = distinct.map(([value]) => found.get(value) ?? []);
+  const taken = new Set(distinct.map(([value]) => value));
+  const elsewhere = new Map(
+    cells
+      .flat()
+      .flatMap(addressesIn)
+      .map((address) => [folded(address), address]),
+  );
   return {
     ids: [...new Set(contacts.flat())],
     hits: contacts.filter((ids) => ids.length > 0).length,
     misses: distinct.filter(([value]) => !found.has(value)).map(([, asWritten]) => asWritten),
+    passedOver: [...elsewhere].filter(([value]) => !taken.has(value)).map(([, asWritten]) => asWritten),
     repeats: values.length - distinct.length,
     shared: contacts.filter((ids) => ids.length > 1).length,
     blanks: column === everyColumn ? 0 : cells.filter((row) => !row[column]).length,
