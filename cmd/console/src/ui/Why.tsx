@@ -1,5 +1,5 @@
 import { Check, X } from 'lucide-react';
-import { quoteText, records, textOf, useRemote, useZone, type Client, type Row } from '../api';
+import { RequestError, quoteText, quoteTree, records, textOf, useRemote, useZone, type Client, type Row } from '../api';
 import { formatTime, sentence } from './format';
 import { Badge, Card, Plain } from './layout';
 import { useNames } from './names';
@@ -39,6 +39,19 @@ async function reasonsOf(client: Client, statement: string, signal: AbortSignal)
   return Promise.all(records(await client.query(statement, { signal })).map(reasonOf));
 }
 
+/** The server explains no condition that joins contacts with others. It counts one, so each of its parts is counted for the contact. */
+async function countedReasons(client: Client, contact: string, condition: string, signal: AbortSignal): Promise<Reason[]> {
+  const reasonOf = async (part: string, depth: number, group?: string): Promise<Reason> => {
+    const { rows } = await client.query(`COUNT id = ${quoteText(contact)} AND (${part})`, { signal });
+    const checked = group ? undefined : await client.checkCondition(part, signal);
+    const row = { holds: rows[0]?.[0] === null ? null : String(rows[0]?.[0] !== '0') };
+    return { row, depth, text: group ?? checked?.canonical ?? part, excludes: false, phrases: checked?.sentence };
+  };
+  const { type, terms } = ((await client.checkCondition(condition, signal)).tree ?? {}) as { type?: string; terms?: unknown[] };
+  if (!terms || (type !== 'and' && type !== 'or')) return [await reasonOf(condition, 0)];
+  return Promise.all([reasonOf(condition, 0, type === 'and' ? 'all of' : 'any of'), ...terms.map((term) => reasonOf(quoteTree(term), 1))]);
+}
+
 /** The word says whether the part is true. Colour and sign say whether that helps the contact to be in. */
 function Truth({ row, text, excludes }: Reason) {
   if (row.holds !== 'true' && row.holds !== 'false') return <Badge>unknown</Badge>;
@@ -69,7 +82,13 @@ function verdict(whole: Row, zone: string): string {
 /** Says for each part of a condition whether it is true of a contact, why, and until when. The condition is given as in a statement. */
 export function Why({ contact, condition }: { contact: string; condition: string }) {
   const statement = `EXPLAIN CONTACT ${quoteText(contact)} WHERE ${condition}`;
-  const reasons = useRemote(statement, (client, signal) => reasonsOf(client, statement, signal));
+  const reasons = useRemote(statement, (client, signal) =>
+    reasonsOf(client, statement, signal).catch((error: unknown) => {
+      if (error instanceof RequestError && error.problem.reason === 'NOT_ONE_PLAN')
+        return countedReasons(client, contact, condition, signal);
+      throw error;
+    }),
+  );
   const zone = useZone();
   const names = useNames();
   // A group repeats the reason of the part that decides it.

@@ -1,5 +1,5 @@
 import { useRemote } from '../../api';
-import { clauseOf, sentence, useNames, useText, visible } from '../../ui';
+import { clauseOf, useNames, useText, useWording, visible } from '../../ui';
 import { checkTree } from '../check';
 import { useAllowed } from '../fitting';
 import type * as draft from '../model/draft';
@@ -45,11 +45,12 @@ function Verbatim({ tree }: Pick<draft.Verbatim, 'tree'>) {
   const [t, names, showsText] = [useText(), useNames(), useAllowed().part('text')];
   const { data, error, pending } = useRemote(JSON.stringify(tree), (client, signal) => checkTree(client, tree, signal));
   const words = data && (showsText ? data.text : clauseOf(data.sentence, names));
+  const word = useWording();
   const Tag = showsText ? 'code' : 'span';
   return (
     <>
       <Tag className="verbatim" aria-busy={pending}>
-        {error ? sentence(error.message) : visible(words ?? '…')}
+        {error ? word(error.problem).message : visible(words ?? '…')}
       </Tag>
       <span className="muted small">{t(showsText ? 'change it in the text' : 'can be changed only as code')}</span>
     </>

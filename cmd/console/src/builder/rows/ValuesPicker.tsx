@@ -1,6 +1,6 @@
 import { useMemo, useState } from 'react';
 import { useQuery } from '../../api';
-import { Button, sentence, useNumbers, useText } from '../../ui';
+import { Button, useNumbers, useText, useWording } from '../../ui';
 import { codesNamed, namerOf } from '../codes';
 import * as blank from '../model/blank';
 import type * as draft from '../model/draft';
@@ -29,7 +29,7 @@ export function ValuesPicker(props: Props) {
 }
 
 function Values({ value, onChange, source, part, onDone }: Props & { onDone: () => void }) {
-  const [t, numbers] = [useText(), useNumbers()];
+  const [t, numbers, word] = [useText(), useNumbers(), useWording()];
   const [search, setSearch] = useState('');
   const readable = source?.kind === 'key' ? undefined : source; // of a KEY only the hash is stored
   const frequent = useQuery(readable ? valuesStatement(readable, { part }) : null);
@@ -81,7 +81,7 @@ function Values({ value, onChange, source, part, onDone }: Props & { onDone: () 
   const error = searched.error ?? frequent.error;
   const chosen = selected.length > 1 ? t('{number} chosen.', { number: numbers.count(selected.length) }) : t('You can paste a list.');
   const state = frequent.pending || searched.pending ? t('Loading…') : `${partial ? t('The most frequent.') : ''} ${chosen}`;
-  const remark = error ? t(sentence(error.message)) : asList || state;
+  const remark = error ? word(error.problem).message : asList || state;
   return (
     <Offers
       {...{ offers, selected, search, onDone, remark }}

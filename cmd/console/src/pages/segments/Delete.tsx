@@ -1,5 +1,5 @@
-import { quoteName } from '../../api';
-import { Notice, Plain, href, navigate } from '../../ui';
+import { RequestError, quoteName, useRemote } from '../../api';
+import { ErrorNote, Notice, Plain, href, navigate } from '../../ui';
 import { Confirm } from '../../ui/Confirm';
 import type { Saved } from './saved';
 import { StaleNotice } from './Stale';
@@ -14,8 +14,12 @@ interface Props {
 }
 
 export function Delete({ saved, all, seen, onClose }: Props) {
-  const { segments, triggers, ownTriggers } = useUsers(saved.name, all);
-  const users = { segments, triggers: [...ownTriggers, ...triggers] };
+  const { triggers, ownTriggers, ...others } = useUsers(saved.name, all);
+  const users = { ...others, triggers: [...ownTriggers, ...triggers] };
+  const statement = `DROP SEGMENT ${quoteName(saved.name)}`;
+  // The server also knows the waterfalls, channels and computed attributes that depend on it.
+  const checked = useRemote(statement, (client, signal) => client.check(statement, signal));
+  const refusal = checked.data?.error;
   return (
     <Confirm
       title={
@@ -23,7 +27,8 @@ export function Delete({ saved, all, seen, onClose }: Props) {
           Delete <Plain>{saved.name}</Plain>?
         </>
       }
-      statement={`DROP SEGMENT ${quoteName(saved.name)}`}
+      statement={statement}
+      isDisabled={checked.pending || !!refusal || hasUsers(users)}
       submitLabel="Delete"
       danger
       onClose={onClose}
@@ -31,6 +36,7 @@ export function Delete({ saved, all, seen, onClose }: Props) {
     >
       <StaleNotice name={saved.name} seen={seen} />
       <p>The contacts stay, and the segment's versions go.{saved.kind === 'live' && ' The record of who entered and left is lost.'}</p>
+      {refusal && !hasUsers(users) && <ErrorNote error={new RequestError(refusal)} />}
       {hasUsers(users) && (
         <>
           <Notice tone="warning">It cannot be deleted while these depend on it.</Notice>

@@ -1,6 +1,7 @@
 // The name, the description and the labels of a segment.
 import { useState } from 'react';
 import { quoteName, quoteText, useAction, useClient, useQuery, useRefresh, useRemote, useSchema } from '../../api';
+import { inPart } from '../../api/partly';
 import { Button, FormDialog, Notice, Plain, TextField, href, navigate, useRoute, visible } from '../../ui';
 import { savedSegments, type Saved } from './saved';
 import { StaleNotice } from './Stale';
@@ -101,7 +102,8 @@ export function EditDetails({ saved, all, seen, onClose }: Props) {
     const options = detailOptions(details, before);
     if (options.length > 0) await client.query(`ALTER SEGMENT ${quoteName(saved.name)} WITH (${options.join(', ')})`);
     if (name !== saved.name) {
-      await client.query(`RENAME SEGMENT ${quoteName(saved.name)} TO ${quoteName(name)}`);
+      const renaming = client.query(`RENAME SEGMENT ${quoteName(saved.name)} TO ${quoteName(name)}`);
+      await (options.length > 0 ? inPart('the description and the labels are saved, but not the name', renaming) : renaming);
       navigate(href(['segments', 'saved', name], Object.fromEntries(params)), { replace: true }); // the parameters hold an unsaved edit
     }
     refresh();

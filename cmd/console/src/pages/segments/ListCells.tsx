@@ -3,7 +3,7 @@ import { useState } from 'react';
 import { useAccess, useRemote, type Client } from '../../api';
 import { countEach, countOf } from '../../builder/counting';
 import { clockOf, recordedSizes, showsChange, weeksAgo } from '../../builder/history';
-import { Badge, CodeOnly, Plain, Sentence, formatNumber, href, segmentLink, sentence } from '../../ui';
+import { Badge, CodeOnly, Plain, Sentence, formatNumber, href, segmentLink, useWording } from '../../ui';
 import { Sparkline } from '../../ui/charts';
 import { useInSight } from '../../ui/useInSight';
 import { inSegment, type Saved } from './saved';
@@ -72,11 +72,12 @@ function useCountable({ kind, condition }: Saved): boolean {
 }
 
 export function Size({ saved, queue }: Props) {
+  const word = useWording();
   const key = useCountable(saved) && saved.kind === 'plain' ? saved.name : null;
   const [ref, size] = useWhenInSight(key, (client, signal) => queue(() => countOf(client, inSegment(saved.name), signal)));
   const members = key === null ? saved.members : size.data;
   return (
-    <strong ref={ref} className="loaded" aria-busy={size.pending} title={size.error && sentence(size.error.message)}>
+    <strong ref={ref} className="loaded" aria-busy={size.pending} title={size.error && word(size.error.problem).message}>
       {typeof members === 'number' ? (
         <a href={href(['segments', 'saved', saved.name], { view: 'members' })}>{formatNumber(members)}</a>
       ) : size.error ? (
@@ -89,6 +90,7 @@ export function Size({ saved, queue }: Props) {
 }
 
 export function Course({ saved, queue }: Props) {
+  const word = useWording();
   const [ref, sizes] = useWhenInSight(useCountable(saved) ? saved.name : null, (client, signal) =>
     queue(async () => {
       const recorded = saved.kind === 'live' ? await recordedSizes(client, saved.name, signal) : undefined;
@@ -99,7 +101,7 @@ export function Course({ saved, queue }: Props) {
     }),
   );
   return (
-    <div ref={ref} aria-busy={sizes.pending} title={sizes.error && sentence(sizes.error.message)}>
+    <div ref={ref} aria-busy={sizes.pending} title={sizes.error && word(sizes.error.problem).message}>
       {sizes.data?.length ? <Sparkline label="Members" values={sizes.data} /> : <span className="muted">–</span>}
     </div>
   );

@@ -1,12 +1,14 @@
 import { useEffect, useState } from 'react';
-import { useAccess, useAction, useClient, useRefresh, useRemote } from '../../api';
+import { useAccess, useChange, useRemote } from '../../api';
 import { countEach, type Count } from '../../builder/counting';
 import {
+  Button,
   CodeOnly,
   ContactsLink,
   Dialog,
   FormDialog,
   Loaded,
+  Notice,
   Plain,
   Statement,
   formatCount,
@@ -19,7 +21,7 @@ import type { MovingDays } from '../../ui/movingDays';
 import { kindWords, type Kind } from '../../ui/segments';
 import { Sendings, maySend, type SendChoice } from '../../ui/Sendings';
 import { DetailFields, detailOptions, noDetails, useNameCheck, type Details } from './Details';
-import { createStatement, inSegment, notMember, type Saved } from './saved';
+import { createStatement, inSegment, isSavedBy, notMember, type Saved } from './saved';
 import { BothDefinitions, StaleChoice, useStored } from './Stale';
 
 interface Props {
@@ -39,15 +41,20 @@ function KindChoice({ offered, value, onChange }: { offered: Kind[]; value: Kind
 }
 
 /** Runs the statement, and opens the segment as it is stored now. */
-function useSave(statement: string, name: string) {
-  const client = useClient();
-  const refresh = useRefresh();
-  return useAction(async () => {
-    await client.query(statement);
-    refresh();
-    navigate(segmentLink(name), { replace: true });
-  });
+function useSave(statement: string, name: string, replaced?: Saved) {
+  const user = useAccess().name;
+  return useChange({ statement, settle: (client) => isSavedBy(client, user, name, replaced?.version) }, () =>
+    navigate(segmentLink(name), { replace: true }),
+  );
 }
+
+/** The server can count some conditions, such as a join of contacts with contacts, but not store them. */
+function useIsOnlyCounted(where: string): boolean {
+  const statement = createStatement('…', 'plain', where);
+  return useRemote(statement, (client, signal) => client.check(statement, signal)).data?.error?.reason === 'NOT_ONE_PLAN';
+}
+
+const onlyAsList = 'These conditions can be counted, but not kept up to date. Their members of this moment can be saved as a fixed list.';
 
 const capitalized = (words: string) => words.charAt(0).toUpperCase() + words.slice(1);
 
@@ -76,7 +83,9 @@ export function SaveNew({ where, onClose, proposedName = '', days }: Props & { p
   const names = { fixed: proposedName, moving: days ? proposedName.replace(days.fixedWords, () => days.movingWords) : proposedName };
   const wheres = { fixed: where, moving: days ? where.replaceAll(days.fixed, days.moving) : where };
   const [details, setDetails] = useState<Details>({ ...noDetails, name: names.moving });
-  const [kind, setKind] = useState<Kind>('plain');
+  const [chosenKind, setKind] = useState<Kind>('plain');
+  const isOnlyCounted = useIsOnlyCounted(where);
+  const kind = isOnlyCounted ? 'static' : chosenKind;
   const [chosenDays, setDays] = useState<Days>('moving');
   const chooseDays = (to: Days) => {
     if (details.name === names[chosenDays]) setDetails({ ...details, name: names[to] });
@@ -98,7 +107,8 @@ export function SaveNew({ where, onClose, proposedName = '', days }: Props & { p
   return (
     <FormDialog title="Save the segment" submitLabel="Save" isDisabled={!check.isFree} action={action} onClose={onClose}>
       <DetailFields value={details} check={check} onChange={setDetails} />
-      <KindChoice offered={offered} value={kind} onChange={setKind} />
+      {isOnlyCounted && <Notice>{onlyAsList}</Notice>}
+      <KindChoice offered={isOnlyCounted ? ['static'] : offered} value={kind} onChange={setKind} />
       {asksDays && <DaysChoice days={days} wheres={wheres} value={chosenDays} onChange={chooseDays} />}
       <CodeOnly>
         <Statement text={statement} />
@@ -119,8 +129,23 @@ export function SaveChanges({ name, startedFrom, showsBoth = false, ...props }: 
   const remote = useStored(name);
   const [accepted, setAccepted] = useState<string>();
   const [savesNew, setSavesNew] = useState(false);
-  const stored = remote.pending ? undefined : remote.data;
+  const isOnlyCounted = useIsOnlyCounted(props.where);
+  // It stays while it is renewed, so that the dialog keeps the error of a save.
+  const stored = remote.data;
   if (savesNew) return <SaveNew {...props} proposedName={stored ? '' : name} />;
+  if (isOnlyCounted) {
+    return (
+      <Dialog title={<ChangesTitle name={name} />} onClose={props.onClose}>
+        <Notice>{onlyAsList}</Notice>
+        <div className="row end">
+          <Button onPress={props.onClose}>Cancel</Button>
+          <Button variant="primary" onPress={() => setSavesNew(true)}>
+            Save as a new fixed list…
+          </Button>
+        </div>
+      </Dialog>
+    );
+  }
   if (stored === undefined) {
     return (
       <Dialog title={<ChangesTitle name={name} />} onClose={props.onClose}>
@@ -180,7 +205,7 @@ function Replace({ saved, where, showsBoth, onStale, onClose }: ReplaceProps) {
     return { counts, sendings };
   });
   const statement = createStatement(saved.name, kind, where, saved, choice === 'silent' ? ['triggers = false'] : []);
-  const action = useSave(statement, saved.name);
+  const action = useSave(statement, saved.name, saved);
   const isStale = [action.error, effects.error].some((error) => error?.problem.reason === 'STALE_VERSION');
   useEffect(() => {
     if (isStale) onStale();

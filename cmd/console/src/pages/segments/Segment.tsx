@@ -26,6 +26,7 @@ import {
   href,
   sentence,
   useRoute,
+  useShowCode,
   visibleLines,
 } from '../../ui';
 import { movingDaysIn } from '../../ui/movingDays';
@@ -63,6 +64,7 @@ interface Props {
 export function Segment({ saved, all, unsaved }: Props) {
   const access = useAccess();
   const { params } = useRoute();
+  const showsCode = useShowCode();
   const savedText = saved?.kind === 'static' ? inSegment(saved.name) : (saved?.condition ?? '');
   const condition = useCondition(unsaved?.condition ?? inLines(savedText));
   // `saved` is renewed while the page is open, but the rows are not.
@@ -139,7 +141,12 @@ export function Segment({ saved, all, unsaved }: Props) {
   return (
     <Page title={saved?.name ?? (title || 'New segment')} parent={{ label: 'Segments', href: href(['segments']) }} actions={actions}>
       {saved && <About saved={saved} />}
-      {saved?.error && <Notice tone="warning">This live segment is stalled. {sentence(saved.error)}</Notice>}
+      {saved?.error && (
+        <Notice tone="warning">
+          This live segment is stalled.{' '}
+          {showsCode ? sentence(saved.error) : 'Who enters and leaves is not recorded. Show code reveals why.'}
+        </Notice>
+      )}
       <Tabs label="Views of the segment" tabs={views} value={view} onChange={setView}>
         {view === 'conditions' && (
           <div className="with-side">

@@ -1,4 +1,6 @@
-import { records, textOf, useAccess, useQuery, type Row } from '../../api';
+import { records, textOf, useAccess, useQuery, useRemote, type Row } from '../../api';
+import { isUnderWay, loadCampaigns } from '../../mail/campaigns';
+import { campaignLink } from '../../mail/days';
 import { Badge, Card, Plain, href, segmentLink } from '../../ui';
 import type { Saved } from './saved';
 import { dependents, segmentsNamedIn } from './uses';
@@ -7,6 +9,8 @@ export interface Users {
   segments: string[];
   /** Those of these segments, and those whose own conditions ask for one. The segment's own triggers are not among them. */
   triggers: string[];
+  /** Those that have not ended, and name one of these segments or this one. */
+  campaigns: string[];
 }
 
 interface Found extends Users {
@@ -23,10 +27,14 @@ export function useUsers(name: string, all: Saved[]): Found {
   });
   const nameOf = (row: Row) => textOf(row.trigger);
   const ownTriggers = rows.filter((row) => row.segment === name).map(nameOf);
-  return { segments, triggers: triggers.map(nameOf), ownTriggers };
+  const campaigns = (useRemote(useAccess().can('read') ? 'campaigns' : null, loadCampaigns).data ?? []).filter((campaign) => {
+    const used = segmentsNamedIn([campaign.audience, ...Object.values(campaign.options)].join(' '));
+    return (campaign.state === 'draft' || isUnderWay(campaign)) && used.some((other) => other === name || segments.includes(other));
+  });
+  return { segments, triggers: triggers.map(nameOf), ownTriggers, campaigns: campaigns.map((campaign) => campaign.name) };
 }
 
-export function UserList({ users: { segments, triggers } }: { users: Users }) {
+export function UserList({ users: { segments, triggers, campaigns } }: { users: Users }) {
   const line = (what: string, name: string, link: string) => (
     <li key={`${what} ${name}`} className="row">
       <Badge>{what}</Badge>
@@ -39,11 +47,12 @@ export function UserList({ users: { segments, triggers } }: { users: Users }) {
     <ul className="users">
       {segments.map((name) => line('Segment', name, segmentLink(name)))}
       {triggers.map((name) => line('Trigger', name, href(['triggers', 'saved', name])))}
+      {campaigns.map((name) => line('Campaign', name, campaignLink(name)))}
     </ul>
   );
 }
 
-export const hasUsers = ({ segments, triggers }: Users): boolean => segments.length + triggers.length > 0;
+export const hasUsers = ({ segments, triggers, campaigns }: Users): boolean => segments.length + triggers.length + campaigns.length > 0;
 
 /** What else a change of the segment reaches. */
 export function UsedBy({ name, all }: { name: string; all: Saved[] }) {

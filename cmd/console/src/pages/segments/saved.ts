@@ -1,4 +1,4 @@
-import { numberOf, quoteName, quoteText, records, textOf, type Answer } from '../../api';
+import { RequestError, numberOf, quoteName, quoteText, records, textOf, type Answer, type Client } from '../../api';
 import { kindsOfAnswers, type Kind } from '../../ui/segments';
 
 /** A row of SHOW SEGMENTS. */
@@ -66,4 +66,15 @@ export function createStatement(name: string, kind: Kind, where: string, replace
   ]
     .filter(Boolean)
     .join(' ');
+}
+
+/** Says, after a lost answer, whether the caller has stored a version of a segment other than `before`. */
+export async function isSavedBy(client: Client, user: string, name: string, before?: string): Promise<boolean> {
+  try {
+    const [newest] = records(await client.query(`SHOW VERSIONS OF SEGMENT ${quoteName(name)}`));
+    return newest !== undefined && newest.version_id !== before && textOf(newest.author) === user;
+  } catch (error) {
+    if (error instanceof RequestError && error.code === 'UNKNOWN_NAME') return false;
+    throw error;
+  }
 }

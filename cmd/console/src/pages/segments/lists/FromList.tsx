@@ -1,7 +1,9 @@
 import { useState } from 'react';
-import { quoteName, useAccess, useAction, useClient, useRefresh } from '../../../api';
+import { RequestError, quoteName, useAccess, useAction, useClient, useRefresh } from '../../../api';
+import { inPart } from '../../../api/partly';
 import { Button, Card, Empty, ErrorNote, Notice, Page, formatCount, href, navigate, segmentLink } from '../../../ui';
 import { DetailFields, detailOptions, noDetails, useNameCheck } from '../Details';
+import { isSavedBy } from '../saved';
 import { usePeople } from './People';
 import '../segments.css';
 
@@ -30,15 +32,25 @@ export function ListForm({ file }: { file?: File }) {
   const name = details.name.trim();
   const check = useNameCheck(name);
   const ids = matched?.ids ?? [];
+  const user = useAccess().name;
+  // The list that an earlier try has stored, or may have if its answer was lost. The next try goes on from there.
+  const [sent, setSent] = useState<string>();
+  const list = JSON.stringify([name, ids]);
   const create = useAction(async () => {
+    const isStored = sent === list && (await isSavedBy(client, user, name));
+    try {
+      setSent(list);
+      if (!isStored) await client.post(`${client.basePath('segments', name)}?ids=exact`, ids);
+    } catch (error) {
+      if (error instanceof RequestError && error.code === 'EXISTS') setSent(undefined);
+      throw error;
+    }
     const options = detailOptions(details, noDetails).join(', ');
-    const body = JSON.stringify(ids);
-    await client.request(`${client.basePath('segments', name)}?ids=exact`, {
-      method: 'POST',
-      headers: { 'Content-Type': 'application/json' },
-      body,
-    });
-    if (options) await client.query(`ALTER SEGMENT ${quoteName(name)} WITH (${options})`);
+    if (options)
+      await inPart(
+        'the list is saved, but not its description and labels',
+        client.query(`ALTER SEGMENT ${quoteName(name)} WITH (${options})`),
+      );
     refresh();
     navigate(segmentLink(name), { replace: true });
   });

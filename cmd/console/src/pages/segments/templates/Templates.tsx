@@ -2,6 +2,7 @@ import { useState } from 'react';
 import { useAccess, useAction, useRemote, useSchema, type Schema } from '../../../api';
 import { countOf } from '../../../builder/counting';
 import { useChannels } from '../../../mail/channels';
+import { useRoles } from '../../../mail/roles';
 import { Button, FormDialog, Loaded, Notice, Page, Select, TextField, formatCount, href, navigate, useNames } from '../../../ui';
 import { Definition } from '../Stale';
 import { templates, type Template } from './catalog';
@@ -29,7 +30,14 @@ export function Templates() {
 
 function Gallery({ schema }: { schema: Schema }) {
   const channels = useChannels();
-  const base = { schema, channels: channels.data ?? [], names: useNames(), mayUsePersonal: useAccess().can('personal') };
+  const roles = useRoles();
+  const base = {
+    schema,
+    roles: roles.data ?? [],
+    channels: channels.data ?? [],
+    names: useNames(),
+    mayUsePersonal: useAccess().can('personal'),
+  };
   const [opened, setOpened] = useState<Template>();
   return (
     <div className="templates">
@@ -45,7 +53,7 @@ function Gallery({ schema }: { schema: Schema }) {
           </Button>
         );
       })}
-      {opened && !channels.pending && <Fitting template={opened} base={base} onClose={() => setOpened(undefined)} />}
+      {opened && !channels.pending && !roles.pending && <Fitting template={opened} base={base} onClose={() => setOpened(undefined)} />}
     </div>
   );
 }

@@ -14,7 +14,7 @@ import {
   TrendingDown,
   type LucideIcon,
 } from 'lucide-react';
-import type { Part } from './parts';
+import { unrecorded, type Part } from './parts';
 
 export interface Template {
   title: string;
@@ -26,6 +26,8 @@ export interface Template {
   numbers: [label: string, usual: number, degrees?: number][];
   condition: (fit: Record<Part, string>, ...numbers: string[]) => string;
 }
+
+const reactionsOf = ({ opened, clicked }: Record<Part, string>) => [opened, clicked].filter((event) => event !== unrecorded);
 
 export const templates: Template[] = [
   {
@@ -127,7 +129,10 @@ export const templates: Template[] = [
     Icon: MailCheck,
     parts: ['opened', 'clicked'],
     numbers: [['In the last … days', 30]],
-    condition: ({ opened, clicked }, days) => `(DID ${opened} WITHIN ${days}d OR DID ${clicked} WITHIN ${days}d)`,
+    condition: (fit, days) =>
+      `(${reactionsOf(fit)
+        .map((event) => `DID ${event} WITHIN ${days}d`)
+        .join(' OR ')})`,
   },
   {
     title: 'Unengaged readers',
@@ -138,8 +143,10 @@ export const templates: Template[] = [
       ['Got at least … mails', 3],
       ['In the last … days', 180],
     ],
-    condition: ({ sent, opened, clicked }, times, days) =>
-      `DID ${sent} AT LEAST ${times} TIMES WITHIN ${days}d AND DID NOT ${opened} WITHIN ${days}d AND DID NOT ${clicked} WITHIN ${days}d`,
+    condition: (fit, times, days) =>
+      [`DID ${fit.sent} AT LEAST ${times} TIMES`, ...reactionsOf(fit).map((event) => `DID NOT ${event}`)]
+        .map((did) => `${did} WITHIN ${days}d`)
+        .join(' AND '),
   },
   {
     title: 'Near a place',

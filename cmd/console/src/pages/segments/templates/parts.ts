@@ -1,6 +1,7 @@
 // What a template needs of a base, and which of the base's events and attributes could be that.
 import { isNumeric, quoteName, quoteText, type Schema } from '../../../api';
 import { reachableBy, type Channel } from '../../../mail/channels';
+import type { EventRole } from '../../../mail/roles';
 import type { Names, Option } from '../../../ui';
 
 /** Its id is its text in a condition. */
@@ -20,6 +21,7 @@ export interface Setting {
   fit: Fit;
   mayUsePersonal: boolean;
   channels: Channel[];
+  roles: EventRole[];
 }
 
 const wordsOf = (name: string) =>
@@ -39,11 +41,14 @@ const isOfMailPreset = (properties: { name: string }[]) =>
   ['kind', 'message', 'machine'].every((own) => properties.some(({ name }) => name === own));
 
 const events =
-  (pattern: RegExp, kinds: string[] = []) =>
-  ({ schema, names }: Setting): Candidate[] =>
+  (pattern: RegExp, role?: string, kinds: string[] = []) =>
+  ({ schema, names, roles }: Setting): Candidate[] =>
     (schema.event_types ?? []).flatMap((type) => {
+      // What the base has declared goes before any name.
+      const declared = roles.filter((one) => one.role === role).map(({ event }) => event);
+      const isLikely = declared.length > 0 ? declared.includes(type.name) : fits(pattern, type);
       const [id, label] = [quoteName(type.name), names.event(type.name)];
-      if (kinds.length === 0 || !isOfMailPreset(type.properties ?? [])) return { id, label, isLikely: fits(pattern, type) };
+      if (kinds.length === 0 || !isOfMailPreset(type.properties ?? [])) return { id, label, isLikely };
       return {
         id: `${id}[kind IN (${kinds.map(quoteText).join(', ')}) AND NOT machine]`,
         label: `${label}: ${kinds.join(' or ')}`,
@@ -109,22 +114,44 @@ interface Need {
   candidates: (setting: Setting) => Candidate[];
 }
 
-const ofEvent = (what: string, pattern: RegExp, kinds?: string[]): Need => ({
+const ofEvent = (what: string, pattern: RegExp, role?: string, kinds?: string[]): Need => ({
   question: `Which event is ${what}?`,
   lacking: `an event for ${what}`,
-  candidates: events(pattern, kinds),
+  candidates: events(pattern, role, kinds),
 });
+
+/** Stands for the opens or the clicks of a base that records only the others. */
+export const unrecorded = '*';
+
+const anyOpens = ofEvent('opening a mail', /^(e?mail )?open(ed|s)?( e?mail)?$/, 'opened', ['opened']);
+const anyClicks = ofEvent('a click in a mail', /^(e?mail )?click(ed|s)?( e?mail)?$/, 'clicked', ['clicked']);
+
+const isFound = (need: Need, setting: Setting) => need.candidates(setting).some(({ isLikely }) => isLikely);
+
+/** A reader opens or clicks, so one of the two events will do. */
+const orNone = (need: Need, other: Need, label: string): Need => ({
+  ...need,
+  candidates: (setting) => {
+    const all = need.candidates(setting);
+    const isLikely = !isFound(need, setting) && isFound(other, setting);
+    return all.length === 0 || setting.fit.opened === unrecorded ? all : [...all, { id: unrecorded, label, isLikely }];
+  },
+});
+
+const opens = orNone(anyOpens, anyClicks, 'Opens are not recorded');
+const clicks = orNone(anyClicks, anyOpens, 'Clicks are not recorded');
 
 export const needs: Record<Part, Need> = {
   purchase: ofEvent(
     'a purchase',
     /^((placed|completed?) )?(purchase[ds]?|order(ed|s)?|payments?|transactions?|sales?|bought)( (placed|completed|paid))?$|^checkout completed$/,
+    'bought',
   ),
   cart: ofEvent('adding to the cart', /^(?!.*(remov|view|abandon)).*(cart|basket)|checkout started|(begin|started) checkout| checkouts$/),
   view: ofEvent('a visit or a product view', /visit|view|browse|session|^page$|active on site/),
-  sent: ofEvent('a mail that was sent', /^(e?mail )?(sent|send|delivered)$|^(sent|received) e?mail$/, ['sent', 'delivered']),
-  opened: ofEvent('opening a mail', /^(e?mail )?open(ed|s)?( e?mail)?$/, ['opened']),
-  clicked: ofEvent('a click in a mail', /^(e?mail )?click(ed|s)?( e?mail)?$/, ['clicked']),
+  sent: ofEvent('a mail that was sent', /^(e?mail )?(sent|send|delivered)$|^(sent|received) e?mail$/, 'sent', ['sent', 'delivered']),
+  opened: opens,
+  clicked: clicks,
   amount: { question: 'What is a purchase worth?', lacking: 'an amount in its purchases', candidates: amounts },
   birthday: {
     question: 'Which date is the birthday?',
