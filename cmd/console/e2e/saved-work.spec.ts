@@ -145,7 +145,7 @@ const writes: Record<string, Write> = {
   'deleting a segment': { last: /DROP SEGMENT/, submit: (page) => fromMore(page, 'Delete').then(() => inDialog(page, 'Delete').click()) },
   'renaming and describing': {
     last: /RENAME SEGMENT/,
-    done: 'The description and the labels are saved, but not the name',
+    done: 'The description and the labels are saved, and then it stopped',
     submit: async (page) => {
       await fromMore(page, 'Rename or describe');
       await nameField(page).fill('best');
@@ -153,10 +153,10 @@ const writes: Record<string, Write> = {
       await inDialog(page, 'Save').click();
     },
   },
-  'saving a list': { last: /ALTER SEGMENT/, done: 'The list is saved, but not its description', submit: saveList },
+  'saving a list': { last: /ALTER SEGMENT/, done: 'The list is saved without its description', submit: saveList },
   'sharing the first insight': {
     last: /UPSERT LOOKUP/,
-    done: 'now has a place for shared insights',
+    done: 'An empty place for shared insights is made',
     submit: (page) => saveInsight(page, {}),
   },
 };

@@ -1,6 +1,5 @@
 // Saved insights. A shared one is a row of a look-up of the base, and any other is in the browser's storage.
-import { quoteText, storedOf, textOf, useAccess, useClient, useRemote, useSchema, type Remote } from '../../api';
-import { inPart } from '../../api/partly';
+import { inSteps, quoteText, storedOf, textOf, useAccess, useClient, useRemote, useSchema, type Remote } from '../../api';
 import { followed, withIds } from './following';
 
 export type Place = 'shared' | 'browser';
@@ -66,11 +65,12 @@ export function useShelf(): Shelf {
     put: async (given) => {
       const saved = schema ? { ...given, choices: withIds(given.choices, schema) } : given;
       if (saved.place === 'browser') return replaceInBrowser(saved.name, saved);
-      if (!exists) await client.query(`CREATE LOOKUP IF NOT EXISTS ${lookup} (kind TEXT, choices TEXT) KEY ${lookupKey}`);
-      const storing = client.query(
-        `UPSERT LOOKUP ${lookup} ${quoteText(saved.name)} (kind = ${quoteText(saved.kind)}, choices = ${quoteText(saved.choices)})`,
-      );
-      await (exists ? storing : inPart('the base now has a place for shared insights, but this one may not be in it', storing));
+      const create = `CREATE LOOKUP IF NOT EXISTS ${lookup} (kind TEXT, choices TEXT) KEY ${lookupKey}`;
+      const store = `UPSERT LOOKUP ${lookup} ${quoteText(saved.name)} (kind = ${quoteText(saved.kind)}, choices = ${quoteText(saved.choices)})`;
+      await inSteps([
+        ...(exists ? [] : [{ run: () => client.query(create), done: 'an empty place for shared insights is made' }]),
+        { run: () => client.query(store), done: 'the insight is saved' },
+      ]);
     },
     remove: async ({ name, place }) => {
       if (place === 'browser') return replaceInBrowser(name);

@@ -1,7 +1,6 @@
 // The name, the description and the labels of a segment.
 import { useState } from 'react';
-import { quoteName, quoteText, useAction, useClient, useQuery, useRefresh, useRemote, useSchema } from '../../api';
-import { inPart } from '../../api/partly';
+import { inSteps, quoteName, quoteText, useAction, useClient, useQuery, useRefresh, useRemote, useSchema } from '../../api';
 import { Button, FormDialog, Notice, Plain, TextField, href, navigate, useRoute, visible } from '../../ui';
 import { savedSegments, type Saved } from './saved';
 import { StaleNotice } from './Stale';
@@ -100,10 +99,13 @@ export function EditDetails({ saved, all, seen, onClose }: Props) {
   const isNameBound = name !== saved.name && hasUsers(users);
   const action = useAction(async () => {
     const options = detailOptions(details, before);
-    if (options.length > 0) await client.query(`ALTER SEGMENT ${quoteName(saved.name)} WITH (${options.join(', ')})`);
+    const describe = `ALTER SEGMENT ${quoteName(saved.name)} WITH (${options.join(', ')})`;
+    const rename = `RENAME SEGMENT ${quoteName(saved.name)} TO ${quoteName(name)}`;
+    await inSteps([
+      ...(options.length > 0 ? [{ run: () => client.query(describe), done: 'the description and the labels are saved' }] : []),
+      ...(name === saved.name ? [] : [{ run: () => client.query(rename), done: 'it is renamed' }]),
+    ]);
     if (name !== saved.name) {
-      const renaming = client.query(`RENAME SEGMENT ${quoteName(saved.name)} TO ${quoteName(name)}`);
-      await (options.length > 0 ? inPart('the description and the labels are saved, but not the name', renaming) : renaming);
       navigate(href(['segments', 'saved', name], Object.fromEntries(params)), { replace: true }); // the parameters hold an unsaved edit
     }
     refresh();

@@ -1,6 +1,5 @@
 import { useState } from 'react';
-import { RequestError, quoteName, useAccess, useAction, useClient, useRefresh } from '../../../api';
-import { inPart } from '../../../api/partly';
+import { RequestError, inSteps, quoteName, useAccess, useAction, useClient, useRefresh } from '../../../api';
 import { Button, Card, Empty, ErrorNote, Notice, Page, formatCount, href, navigate, segmentLink } from '../../../ui';
 import { DetailFields, detailOptions, noDetails, useNameCheck } from '../Details';
 import { isSavedBy } from '../saved';
@@ -36,21 +35,23 @@ export function ListForm({ file }: { file?: File }) {
   // The list that an earlier try has stored, or may have if its answer was lost. The next try goes on from there.
   const [sent, setSent] = useState<string>();
   const list = JSON.stringify([name, ids]);
-  const create = useAction(async () => {
-    const isStored = sent === list && (await isSavedBy(client, user, name));
+  const store = async () => {
+    if (sent === list && (await isSavedBy(client, user, name))) return;
     try {
       setSent(list);
-      if (!isStored) await client.post(`${client.basePath('segments', name)}?ids=exact`, ids);
+      await client.post(`${client.basePath('segments', name)}?ids=exact`, ids);
     } catch (error) {
       if (error instanceof RequestError && error.code === 'EXISTS') setSent(undefined);
       throw error;
     }
+  };
+  const create = useAction(async () => {
     const options = detailOptions(details, noDetails).join(', ');
-    if (options)
-      await inPart(
-        'the list is saved, but not its description and labels',
-        client.query(`ALTER SEGMENT ${quoteName(name)} WITH (${options})`),
-      );
+    const describe = () => client.query(`ALTER SEGMENT ${quoteName(name)} WITH (${options})`);
+    await inSteps([
+      { run: store, done: 'the list is saved without its description and labels' },
+      ...(options ? [{ run: describe, done: 'it is described' }] : []),
+    ]);
     refresh();
     navigate(segmentLink(name), { replace: true });
   });
