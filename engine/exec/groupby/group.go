@@ -95,8 +95,6 @@ type scratch struct {
 	batch         aggregate.TextBatch
 	batchOrdinals [aggregate.ProbeBatch]int32
 	text          column.TextBuffer
-
-	reader column.TextReader
 }
 
 // scratches keeps the scratch of groupers that have ended.
