@@ -13,10 +13,11 @@ func TestAddressesThatNobodyHasBecomeContacts(t *testing.T) {
 	s.says(load+") ON ERROR SKIP", "3 rows in", "2 rejected", "it is no address")
 	s.is("SELECT email, n FROM contacts ORDER BY n", "Ann@x.example,2\nnew@x.example,4")
 
-	// Who has changed their address is not the contact of the old one any more.
+	// Who has changed their address may or may not be the contact of the old one.
 	s.ask("UPDATE contacts SET email = 'moved@x.example' WHERE n = 4")
 	s.file("o.csv", "mail,n\nann@x.example,7\nnew@x.example,8\n")
-	s.says(load+", only_new)", "1 contact created")
+	s.says(load+", only_new)", "error:", "has given up")
+	s.says(load+", only_new, former_addresses = 'other')", "1 contact created")
 	s.is("SELECT email, n FROM contacts ORDER BY n", "Ann@x.example,2\nmoved@x.example,4\nnew@x.example,8")
 
 	s.says("COPY contacts FROM '@/o.csv' (id = mail) WITH (create_missing)", "error:", "BY an address")
