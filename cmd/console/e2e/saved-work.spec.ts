@@ -61,6 +61,31 @@ test('a saved insight follows renames, and otherwise says what is gone', async (
   await after(['DROP EVENT sale'], 'needs the event “purchase”');
 });
 
+test('each kind of insight is on the dashboard what it was when it was saved', slow, async ({ page }) => {
+  const verdict = '.conclusion, .loaded > .notice:has(+ .table-scroll)';
+  const said = new Map<string, string>();
+  for (const kind of ['trend', 'funnel', 'paths', 'cohorts', 'lifecycle', 'frequency', 'heatmap', 'experiment', 'together']) {
+    await page.goto('about:blank');
+    await page.goto(insightLink('demo', kind, { segment: 'customers' }));
+    said.set(kind, await page.locator(verdict).last().innerText());
+    await button(page, 'Save').click();
+    await nameField(page).fill(`My ${kind}`);
+    await choose(page, 'Kept', 'Only in this browser');
+    await inDialog(page, 'Save').click();
+    await expect(page.getByRole('heading', { level: 1 })).toHaveText(`My ${kind}`);
+  }
+  await page.setViewportSize({ width: 1400, height: 9000 });
+  await page.getByRole('tab', { name: 'Dashboard' }).click();
+  for (const [kind, conclusion] of said) {
+    await expect(
+      page
+        .getByRole('region', { name: `My ${kind}` })
+        .locator(verdict)
+        .last(),
+    ).toHaveText(conclusion);
+  }
+});
+
 test('cohorts have no average where a minimum hides a part of it', async ({ page }) => {
   const client = await createShop();
   await logInWithNewToken(page, 'cohort_counter', 'count ON saved_work WITH (minimum = 10)');
