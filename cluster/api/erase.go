@@ -10,6 +10,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/node"
@@ -296,6 +297,7 @@ func (x *execution) suppress(ctx context.Context, sch *schema.Schema, ids []stri
 func (x *execution) valuesToSuppress(ctx context.Context, sch *schema.Schema, ids []string, attrs []schema.Attribute) (had [][]string, lacking []int, _ error) {
 	had = make([][]string, len(attrs))
 	lacking = make([]int, len(attrs))
+	formerAddresses := make([][]string, len(attrs))
 	for _, id := range ids {
 		contact, _, err := x.node.Contact(ctx, sch, id, x.clock, 0)
 		if err != nil {
@@ -308,11 +310,18 @@ func (x *execution) valuesToSuppress(ctx context.Context, sch *schema.Schema, id
 			}
 			had[i] = append(had[i], texts...)
 			for _, former := range contact.FormerAddresses {
-				if former.Attr == a.ID && former.Until == change.Forever { // an address that was given up may be a stranger's
-					had[i] = append(had[i], strings.TrimSpace(former.Address))
+				if former.Attr == a.ID {
+					formerAddresses[i] = append(formerAddresses[i], finder.Folded(former.Address))
 				}
 			}
 		}
+	}
+	for i, a := range attrs {
+		free, err := finder.Unheld(ctx, x.node, sch, a, formerAddresses[i]) // one that somebody else has is theirs
+		if err != nil {
+			return nil, nil, err
+		}
+		had[i] = append(had[i], free...)
 	}
 	// The id is known even if the contact is gone, so it can always be suppressed.
 	if i := slices.IndexFunc(attrs, func(a schema.Attribute) bool { return a.ID == schema.AttrIDOf }); i >= 0 {

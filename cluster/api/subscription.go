@@ -62,7 +62,7 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	case stmt.Where != nil:
 		err = x.addAddressesWhere(ctx, batch, stmt.Where, bind.ChannelAddress(s.Channel), s, sch)
 	default:
-		err = x.addWrittenAddresses(batch, s, sch)
+		err = cmp.Or(x.addWrittenAddresses(batch, s, sch), x.addFormerHolders(ctx, batch, s, sch))
 	}
 	if err != nil {
 		return err
@@ -126,6 +126,8 @@ type choiceSubject struct {
 	time    int64 // ms
 	// isUndated says that the contact's own AT is null. Its choice is then stored as under AT NULL.
 	isUndated bool
+	// formerHolder is the contact that had the address at that time, if nobody has it now.
+	formerHolder string
 }
 
 func newChoiceBatch(stmt *ast.Subscription, s *write.BoundSubscription) *choiceBatch {
@@ -168,6 +170,9 @@ func (b *choiceBatch) store(ctx context.Context, record consent.Record) (total c
 			reports[i].Contact = subject.contact
 			reports[i].Time = subject.time
 			reports[i].At = subject.address
+			if subject.formerHolder != "" {
+				reports[i].Others = []string{subject.formerHolder}
+			}
 			if subject.isUndated {
 				reports[i].IsUndated = true
 				reports[i].IsLatest = true

@@ -64,6 +64,9 @@ func (x *execution) unsubscribeAddresses(ctx context.Context, stmt *ast.Subscrip
 			numbers.add("", number, s.Times[i])
 		}
 	}
+	if err := x.addFormerHolders(ctx, written, s, sch); err != nil {
+		return counts, err
+	}
 	record := consent.Of(x.node, sch)
 	outcome, err := written.store(ctx, record)
 	if err != nil {

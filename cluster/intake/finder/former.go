@@ -11,8 +11,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// FormerHolders returns who has had each of some folded addresses in an attribute, before a merge or a correction. The caller asks only
-// about addresses that nobody has now, since a present holder always wins.
+// FormerHolders returns who has had each of some folded addresses in an attribute, before a merge or a correction. The caller must
+// disregard those of an address that somebody has now, since a present holder always wins.
 func FormerHolders(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.Attribute, addresses []string) (map[string][]ingest.FormerHolder, error) {
 	addresses = slices.DeleteFunc(slices.Clone(addresses), func(address string) bool { return !IsAddress(address) })
 	if len(addresses) == 0 || attr.Type.Kind != schema.KindText || attr.ID == schema.AttrIDOf {
@@ -45,6 +45,16 @@ func FormerHolders(ctx context.Context, n *node.Node, sch *schema.Schema, attr s
 		delete(holders, address)
 	}
 	return holders, err
+}
+
+// Unheld returns those of some folded addresses that no contact has in an attribute.
+func Unheld(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.Attribute, addresses []string) ([]string, error) {
+	if len(addresses) == 0 {
+		return nil, nil
+	}
+	isHeld := map[string]bool{}
+	err := New(n).EachHolder(ctx, sch.Name, attr.Name, addresses, func(address, _ string) { isHeld[address] = true })
+	return slices.DeleteFunc(addresses, func(address string) bool { return isHeld[address] }), err
 }
 
 // addFormerHolders fills Match.Former for the values that nobody has.

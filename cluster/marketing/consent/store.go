@@ -247,7 +247,7 @@ func (s *reporting) addAt(report *Report, f tables.Fact, at scalar.Address, view
 		return
 	}
 	fate := s.fates[key]
-	fate.isMatched = fate.isMatched || report.Contact != "" || slices.ContainsFunc(views, func(v *view) bool { return v.byAddress[at.Key] != nil })
+	fate.isMatched = fate.isMatched || report.Contact != "" || report.Others != nil || slices.ContainsFunc(views, func(v *view) bool { return v.byAddress[at.Key] != nil })
 	fate.isOverruled = fate.isOverruled || (!f.Refuses() || !report.IsLatest) && at.Key != 0 && s.isOverruled(&f, at, views)
 	s.fates[key] = fate
 	if before != nil {
