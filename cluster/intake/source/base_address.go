@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/marketing/preset"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
@@ -31,8 +32,8 @@ type addressNames struct {
 }
 
 // AddressAttributes returns, for each of the fields email and phone that is no attribute, the attribute that takes its place. That is the
-// only one with such addresses among those that channels send to and that sources find contacts by. If none of these has any, it is the
-// only one whose name is the field's in another spelling.
+// only one with such addresses among those that channels send to, that sources find contacts by, or in which erasures have blocked
+// values. If none of these has any, it is the only one whose name is the field's in another spelling.
 func (w *Writer) AddressAttributes(ctx context.Context, base schema.BaseID) (map[string]string, error) {
 	sch := w.node.Catalog().BaseByID(base)
 	if sch == nil {
@@ -79,8 +80,8 @@ func AddressOption(src *catalog.Source, byField map[string]string) string {
 	return cmp.Or(byField[src.Options[OptionAddress]], src.Options[OptionAddress])
 }
 
-// addressCandidates returns the TEXT attributes that a channel or a source takes for addresses, and then those with the name of one.
-// It returns none if the base has both fields.
+// addressCandidates returns the TEXT attributes that a channel, a source or a suppression takes for addresses, and then those with the
+// name of one. It returns none if the base has both fields.
 func (w *Writer) addressCandidates(sch *schema.Schema) [][]string {
 	lacksField := slices.ContainsFunc(addressFields, func(field string) bool {
 		_, exists := sch.Attr(field)
@@ -93,11 +94,12 @@ func (w *Writer) addressCandidates(sch *schema.Schema) [][]string {
 	for i := range sch.Channels {
 		used = append(used, sch.Channels[i].Address)
 	}
+	suppressions := w.node.Catalog().Suppressions(sch.Base)
 	var declared, named []string
 	for i := range sch.Attrs {
 		switch a := &sch.Attrs[i]; {
 		case a.Type != textType || slices.Contains(addressFields, a.Name):
-		case slices.Contains(used, a.Name):
+		case slices.Contains(used, a.Name) || suppressions.Covers(a.Name):
 			declared = append(declared, a.Name)
 		case fieldOfName(a.Name) != "":
 			named = append(named, a.Name)
@@ -142,16 +144,36 @@ func (w *Writer) fieldOfValues(ctx context.Context, sch *schema.Schema, attribut
 	return "", err
 }
 
-// WithAddressAttributes returns the definition of a shop's source with entries in its list that write AddressAttributes. It leaves a
-// field alone that the list has decided on, and so any other source.
-func (w *Writer) WithAddressAttributes(ctx context.Context, stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*ast.CreateSource, error) {
-	if stmt.Into == nil {
-		return stmt, nil
+// checkAddressIsClear refuses the option address = email if it would make a second attribute beside one that has e-mail addresses. These
+// may be the contacts' own, or those of other people, such as their managers.
+func (w *Writer) checkAddressIsClear(ctx context.Context, d *catalog.SourceDefinition, sch *schema.Schema) error {
+	if _, exists := sch.Attr(preset.KeyEmail); exists || d.Options[OptionAddress] != preset.KeyEmail {
+		return nil
 	}
+	byField, err := w.AddressAttributes(ctx, sch.Base)
+	for i := 0; i < len(sch.Attrs) && err == nil && byField[preset.KeyEmail] == ""; i++ {
+		var field string
+		if sch.Attrs[i].Type == textType {
+			field, err = w.fieldOfValues(ctx, sch, sch.Attrs[i].Name)
+		}
+		if name := sch.Attrs[i].Name; field == preset.KeyEmail {
+			return diag.New(diag.Invalid, diag.Span{}, "the base has no attribute email, and %s has e-mail addresses", phrase.WholeName(name)).
+				WithHint("if these are the contacts' own, write address = %s; if not, first run CREATE ATTRIBUTE email TEXT PERSONAL", phrase.Text(name))
+		}
+	}
+	return err
+}
+
+// WithAddressAttributes returns the definition of a shop's source with entries in its list that write AddressAttributes. It leaves a
+// field alone that the list has decided on, and so any other source. It may refuse a tracking source.
+func (w *Writer) WithAddressAttributes(ctx context.Context, stmt *ast.CreateSource, sch *schema.Schema, opt bind.Options) (*ast.CreateSource, error) {
 	opt.Differs = nil // the caller binds it again
 	d, err := Define(stmt, w.node.Catalog().Source(sch.Base, stmt.Name.Name), sch, opt)
 	if err != nil {
 		return nil, err
+	}
+	if stmt.Into == nil {
+		return stmt, w.checkAddressIsClear(ctx, d, sch)
 	}
 	spec, err := newSpec(stmt, d)
 	if err != nil || spec.provider == nil || !spec.provider.HasCustomers() {

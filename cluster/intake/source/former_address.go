@@ -7,6 +7,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/marketing/consent"
+	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/marketing/preset"
 	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/storage/change"
@@ -110,8 +111,8 @@ func (m *mapping) restrictRows(ctx context.Context) error {
 	return nil
 }
 
-// lookUpFormerHolders is findByFormerAddresses for a provider's messages. The customer is not linked to such a contact, or its next
-// record would write the address and the consent after all.
+// lookUpFormerHolders is findByFormerAddresses for a provider's messages. The customer does not become that contact, or its next
+// record would write the address and the consent after all. One with the address of a merged contact counts as a merged customer.
 func (w *presetWrite) lookUpFormerHolders(ctx context.Context) error {
 	unknown := w.those(func(msg *providerMessage) bool { return msg.needsContact() && msg.lookup.isUnknown() })
 	addresses := make([]string, len(unknown))
@@ -120,14 +121,26 @@ func (w *presetWrite) lookUpFormerHolders(ctx context.Context) error {
 		addresses[i], times[i] = msg.lookup.lookupValue, msg.earliest()
 	}
 	holders, err := w.formerHoldersAt(ctx, addresses, func() ([]int64, error) { return times, nil })
+	if err != nil {
+		return err
+	}
+	var merged []identity.Key
+	var entries []identity.Entry
 	for i, h := range holders {
 		if msg := unknown[i]; h.ID != "" {
+			if h.Until == change.Forever && msg.Customer != "" && !msg.Incidental {
+				merged = append(merged, w.customerKey(msg))
+				entries = append(entries, identity.Entry{Owner: h.ID, Time: msg.Version, Note: mergedCustomer})
+			}
 			msg.Owner, msg.Customer = h.ID, ""
 			rows := len(msg.Rows)
 			msg.Rows = slices.DeleteFunc(msg.Rows, func(r preset.Row) bool { return w.Targets[r.Target].Kind == preset.Contacts })
 			w.counts.Outdated += uint64(rows - len(msg.Rows))
 			msg.Choices = slices.DeleteFunc(msg.Choices, func(c preset.Choice) bool { return !c.Refuses() })
 		}
+	}
+	if merged != nil {
+		_, err = w.registry.Update(ctx, merged, func(i int, stored identity.Entry) identity.Entry { return cmp.Or(stored, entries[i]) })
 	}
 	return err
 }

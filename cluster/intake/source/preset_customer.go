@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/marketing/identity"
@@ -16,7 +17,7 @@ import (
 //   - Time is the version of that message. It is 0 if the message was incidental, and the customer's own record then decides again.
 //   - Note is the id that the contact had then, unless that is the customer's id. Or it is mergedCustomer.
 
-// mergedCustomer marks a customer whom the provider has merged into another. It is stored.
+// mergedCustomer marks a customer whom the provider has merged into another, or who has the address of a merged contact. It is stored.
 const mergedCustomer = "\x01merged"
 
 func (w *presetWrite) customerKey(msg *providerMessage) identity.Key {
@@ -40,6 +41,7 @@ func (w *presetWrite) heedCustomer(msg *providerMessage, entry identity.Entry) {
 		if msg.Notice == preset.NoticeOfDeletion || msg.Entity.ID == "" && len(msg.Rows) > 0 && msg.Refusal == nil {
 			msg.drop(&w.counts.Skipped)
 		}
+		msg.Choices = slices.DeleteFunc(msg.Choices, func(c preset.Choice) bool { return !c.Refuses() })
 		if msg.Refusal != nil {
 			msg.Owner = ""
 			msg.keepsOwner = true
