@@ -205,3 +205,18 @@ test('a site finds people by the attribute that the base has for addresses, and 
   expect((await base.query('SELECT id, "Kontakt", plan FROM contacts')).rows).toEqual([['ann', 'ann@mail.example', 'pro']]);
   expect(await attributes()).not.toContain('email');
 });
+
+test('a site asks which column has the addresses, if no channel says so', { tag: '@slow' }, async ({ page }) => {
+  const base = await createBase('sources_asked', `UPSERT CONTACT 'ann' SET "Customer Email" = 'ann@mail.example'`);
+  await page.goto('/#/data/sources/new/tracking?base=sources_asked');
+  await field(page, 'Name').fill('asked_site');
+  await field(page, 'Sites that may send').fill('*');
+  await expect(button(page, 'Create the source')).toBeDisabled();
+  await choose(page, 'Column with the e-mail addresses', 'Customer Email');
+  await screenshots(page, 'site-address');
+  await button(page, 'Create the source').click();
+  const login = { Authorization: `Basic ${btoa(`${await shown(page, 'Write key')}:`)}` };
+  const message = JSON.stringify({ anonymousId: 'laptop', traits: { email: 'ann@mail.example', plan: 'pro' } });
+  expect(await post(`${await shown(page, 'Address')}/v1/identify`, message, login)).toBe(200);
+  expect((await base.query('SELECT id, plan FROM contacts')).rows).toEqual([['ann', 'pro']]);
+});

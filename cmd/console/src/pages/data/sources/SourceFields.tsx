@@ -30,6 +30,12 @@ const withSetting = (definition: Definition, name: string, value: string | undef
   options: { ...definition.options, [name]: value },
 });
 
+/** Has a source find contacts by an attribute with e-mail addresses, which then gets the addresses that it sends. */
+export function withAddress(definition: Definition, attribute: string | undefined): Definition {
+  if (definition.provider.family === 'tracking') return withSetting(definition, 'address', attribute && quoteText(attribute));
+  return attribute ? byAddress(definition, attribute) : withTaken(definition, 'contact', { key: '' });
+}
+
 const visitorChoices = [
   { id: 'kept', label: 'are kept' },
   { id: '30d', label: 'are deleted 30 days after their last visit' },

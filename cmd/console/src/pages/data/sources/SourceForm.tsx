@@ -2,10 +2,10 @@ import { useState } from 'react';
 import { asRequestError, quoteName, useAccess, useAction, useClient, useRefresh, useRemote } from '../../../api';
 import type { RequestError, Schema } from '../../../api';
 import { Unchecked } from '../../../mail/Channels';
-import { Checkbox, CodeOnly, ErrorNote, FormDialog, Notice, Plain, Statement, TextField } from '../../../ui';
+import { Checkbox, CodeOnly, ErrorNote, FormDialog, Notice, Plain, Select, Statement, TextField, useNames } from '../../../ui';
 import { sourceStatement, takenFor, type Definition } from './definition';
 import { joiningOf } from './joining';
-import { PresetFields, TrackingFields, WebhookFields, byAddress, useFindable } from './SourceFields';
+import { PresetFields, TrackingFields, WebhookFields, byAddress, useFindable, withAddress } from './SourceFields';
 
 interface Props {
   initial: Definition;
@@ -26,9 +26,15 @@ export function SourceForm(props: Props) {
 function Form({ initial, isNew, schema, addresses, onSaved, onClose }: Props & { addresses: Record<string, string | undefined> }) {
   const client = useClient();
   const refresh = useRefresh();
+  const names = useNames();
   const mayMask = useAccess().can('personal');
   const { provider } = initial;
-  const email = addresses.email ?? 'email';
+  const [chosen, setChosen] = useState<string>();
+  const candidates = schema.attributes.filter(({ address }) => address).map(({ name }) => name);
+  const known = addresses.email ?? candidates.find((name) => name === 'email');
+  const email = known ?? chosen ?? 'email';
+  const others =
+    known === undefined && isNew && provider.family !== 'webhook' ? candidates.filter((name) => name !== (addresses.phone ?? 'phone')) : [];
   const hasChoice = useFindable(schema, email).includes(email) && isNew && (provider.family === 'mail' || provider.family === 'shop');
   const [edited, setEdited] = useState(hasChoice && !provider.lacksAddresses ? byAddress(initial, email) : initial);
   const [secret, setSecret] = useState('');
@@ -44,7 +50,10 @@ function Form({ initial, isNew, schema, addresses, onSaved, onClose }: Props & {
   const isLacking = (wanted: string) => !schema.attributes.some(({ name }) => name === wanted);
   // A shop keeps the address in the attribute by which it finds contacts.
   const written = (provider.personal ?? []).filter((name) => name !== 'email' || !takenFor(edited, 'contact')?.by);
-  const masked = isNew && mayMask && schema.mode !== 'strict' ? written.filter((name) => isLacking(addresses[name] ?? name)) : [];
+  const masked =
+    isNew && mayMask && schema.mode !== 'strict'
+      ? written.filter((name) => isLacking(name === 'email' ? email : (addresses[name] ?? name)))
+      : [];
   const save = useAction(async () => {
     const made: string[] = [];
     let message: string;
@@ -79,11 +88,32 @@ function Form({ initial, isNew, schema, addresses, onSaved, onClose }: Props & {
     <FormDialog
       title={isNew ? `Connect: ${provider.label}` : 'Change the source'}
       submitLabel={isNew ? 'Create the source' : 'Save'}
-      isDisabled={definition.name === '' || lacksTarget || lacksContact || isContactOpen || proposal.pending}
+      isDisabled={
+        definition.name === '' ||
+        lacksTarget ||
+        lacksContact ||
+        isContactOpen ||
+        (others.length > 0 && chosen === undefined) ||
+        proposal.pending
+      }
       action={save}
       onClose={onClose}
     >
       {isNew && <TextField label="Name" autoFocus value={edited.name} onChange={(name) => setEdited({ ...edited, name })} />}
+      {others.length > 0 && (
+        <Select
+          label="Column with the e-mail addresses"
+          options={[
+            ...others.map((name) => ({ id: name, label: names.attribute(name) })),
+            { id: 'email', label: 'None of them: make a new one' },
+          ]}
+          value={chosen ?? null}
+          onChange={(name) => {
+            setChosen(name);
+            setEdited(withAddress(edited, name === 'email' ? undefined : name));
+          }}
+        />
+      )}
       {provider.family === 'tracking' && <TrackingFields {...fields} hasEmail={masked.includes('email') || !isLacking(email)} />}
       {provider.family === 'webhook' && <WebhookFields {...fields} isNew={isNew} />}
       {(provider.family === 'mail' || provider.family === 'shop') && (
