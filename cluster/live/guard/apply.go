@@ -193,7 +193,7 @@ func (c applier) admit(q *queue, a *Arrival, early bool) {
 		if previous.outlasts(a) {
 			return
 		}
-		c.overtake(q, previous, cmp.Or(reasonsOfLeaving[a.Kind], Overtaken))
+		c.overtake(q, previous, q.whyOvertaken(previous, a.Kind))
 	}
 	if q.restartsFlow(a) {
 		q.fired++
@@ -233,6 +233,15 @@ var reasonsOfLeaving = map[ArrivalKind]Reason{
 	guardrules.LeftWithoutAddress: NoAddress,
 	guardrules.LeftWithoutConsent: NoConsent,
 	guardrules.LeftRefusing:       Refusal,
+}
+
+// whyOvertaken returns the reason of an item that an arrival of a kind overtakes. The kind speaks of the trigger's channel, so it says
+// nothing about a step on another.
+func (q *queue) whyOvertaken(it *item, kind ArrivalKind) Reason {
+	if q.channelOf(it) != q.Rules.Channel {
+		return Overtaken
+	}
+	return cmp.Or(reasonsOfLeaving[kind], Overtaken)
 }
 
 // KindOfLeaving returns the kind of the unwanted arrival of a contact who has left, and whom the channel bars for a reason or for none.
