@@ -30,6 +30,7 @@ func (x *execution) boundTrigger(stmt *ast.CreateTrigger, sch *schema.Schema) (*
 
 // boundTriggerOf is boundTrigger for a trigger that a campaign owns, unless that is nil.
 func (x *execution) boundTriggerOf(owner *catalog.OfCampaign, stmt *ast.CreateTrigger, sch *schema.Schema) (*catalog.TriggerChange, *catalog.Trigger, error) {
+	sch = withMailProperties(stmt, sch)
 	stmt = withFieldsOfForm(stmt, sch, x.bindOptions(sch))
 	t, err := write.CreateTrigger(stmt, sch, x.bindOptions(sch))
 	if err != nil {
