@@ -76,8 +76,22 @@ func (all Channels) Govern(written *TriggerDefinition) *TriggerDefinition {
 		d.Guards = d.Guards.WithStepChannels(written.Guards, func(name string) guardrules.Rules {
 			return cmp.Or(all[name], &Channel{}).Rules()
 		})
+		d.Guards.CountedApart = all.countedApart(d.Guards)
 	}
 	return &d
+}
+
+// countedApart returns guardrules.Rules.CountedApart.
+func (all Channels) countedApart(flow *guardrules.Rules) (names []string) {
+	if flow.Record == "" || !flow.MixesChannels() {
+		return nil
+	}
+	for _, atStep := range flow.AtAllSteps() {
+		if ch := all[atStep.Channel]; ch != nil && ch.Rules().CapOf != flow.Record {
+			names = append(names, atStep.Channel)
+		}
+	}
+	return names
 }
 
 func (d *TriggerDefinition) setReceiver(from *TriggerDefinition) {

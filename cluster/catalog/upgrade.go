@@ -116,9 +116,10 @@ var clusterVersions = []clusterVersion{
 		migrate: func(c *Catalog) {
 			c.migrateWriters()
 			c.migrateShops()
+			c.migrateOwnCaps()
 		},
 		code: []string{
-			"cluster/catalog/upgrade_shops.go", "cluster/node/upgrade_shops.go",
+			"cluster/catalog/upgrade_shops.go", "cluster/node/upgrade_shops.go", "cluster/catalog/upgrade_caps.go",
 			"cluster/catalog/upgrade_texts.go", "cluster/catalog/upgrade_writers.go", "cluster/live/upgrade_correction.go",
 			"cluster/live/upgrade_texts.go", "cluster/node/upgrade_event_ids.go", "cluster/node/upgrade_passive.go",
 			"cluster/node/internal/backups/upgrade_heirs.go", "cluster/node/internal/backups/upgrade_texts.go", "query/bind/upgrade.go",

@@ -9,6 +9,7 @@ import (
 
 	"github.com/zeebo/xxh3"
 
+	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/cluster/live/eventref"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/query/names"
@@ -33,16 +34,41 @@ func (s guardedShard) Record(mail guard.Mail) {
 }
 
 // EventTimes implements guard.Shard.
-func (s guardedShard) EventTimes(dst []int64, row uint32, event string, from int64) []int64 {
-	view := s.data.OwnView()
-	if ev, ok := view.Schema().Event(event); ok {
-		for found := range view.Events.EventsOf(ev.ID, row, from, math.MaxInt64) {
-			dst = append(dst, found.Time)
+func (s guardedShard) EventTimes(dst []int64, row uint32, event, owner string, from int64) []int64 {
+	if !hasCapChannels(s.Definitions()) {
+		owner = ""
+	}
+	dst = AppendCountedTimes(dst, s.data.OwnView(), row, event, owner, from)
+	for i := range s.mails {
+		if mail := &s.mails[i]; mail.Row == row && mail.RecordAs == event && mail.SentAt >= from && guardrules.CountsTowards(mail.CapChannel, owner) {
+			dst = append(dst, mail.SentAt)
 		}
 	}
-	for i := range s.mails {
-		if mail := &s.mails[i]; mail.Row == row && mail.RecordAs == event && mail.SentAt >= from {
-			dst = append(dst, mail.SentAt)
+	return dst
+}
+
+// hasCapChannels says whether guardrules.CapChannelProperty has its meaning. Under older rules it is a property like any other.
+func hasCapChannels(d *Definitions) bool { return d.Derivation() >= DerivationOfSafeDefaults }
+
+// AppendCountedTimes appends the times of a row's stored events of a type, from an instant on, that count towards the cap of an owner
+// (guardrules.CountsTowards).
+func AppendCountedTimes(dst []int64, view *storage.View, row uint32, event, owner string, from int64) []int64 {
+	ev, ok := view.Schema().Event(event)
+	if !ok {
+		return dst
+	}
+	prop, isMarked := ev.Prop(guardrules.CapChannelProperty)
+	isMarked = isMarked && prop.Type.Kind == schema.KindText
+	var reader tile.PropReader
+	for found := range view.Events.EventsOf(ev.ID, row, from, math.MaxInt64) {
+		capChannel := ""
+		if isMarked {
+			if values, position := reader.At(found.Block, prop.ID, found.Index); values != nil {
+				capChannel = values.Value(position).S
+			}
+		}
+		if guardrules.CountsTowards(capChannel, owner) {
+			dst = append(dst, found.Time)
 		}
 	}
 	return dst
@@ -113,6 +139,11 @@ func trackOf(view *storage.View, d *Definitions, mails []guard.Mail) *change.Tra
 				value = schema.Value{Kind: schema.KindInt, I: int64(mail.Step) + 1}
 			case p.Name == names.MailTrigger:
 				value = textAs(mail.Trigger, p.Type)
+			case p.Name == guardrules.CapChannelProperty && hasCapChannels(d):
+				if mail.CapChannel == "" {
+					continue
+				}
+				value = textAs(mail.CapChannel, p.Type)
 			case p.Name != names.MailChannel || !ownsChannel(d, mail):
 			case mail.Channel != "":
 				value = textAs(mail.Channel, p.Type)

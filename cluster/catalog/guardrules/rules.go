@@ -51,6 +51,8 @@ type Rules struct {
 	StepChannels []string `json:"step_channels,omitempty"`
 	// OfStepChannels has what AtStep returns, by those names. The catalog fills it from the declared channels.
 	OfStepChannels map[string]*Rules `json:"of_step_channels,omitempty"`
+	// CountedApart has the declared channels of a flow on several channels whose caps do not count Record. The catalog fills it too.
+	CountedApart []string `json:"counted_apart,omitempty"`
 }
 
 // OnChannel returns the rules together with the hours, the cap and the rate of a channel.

@@ -19,6 +19,29 @@ func (r Rules) ChannelsOfSteps() []string {
 	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
 }
 
+// MixesChannels says whether a later step is on another channel than the first.
+func (r *Rules) MixesChannels() bool {
+	return slices.ContainsFunc(r.StepChannels, func(name string) bool { return name != "" && name != r.Channel })
+}
+
+// CapChannelProperty is the TEXT property in which a recorded mail has the result of CapChannelAt.
+const CapChannelProperty = "cap_channel"
+
+// CapChannelAt returns the only channel whose cap may count the recorded mail of a step, or "" if the cap of any channel may.
+// All steps are recorded as one event type, so a text message would otherwise use up a cap of mails that counts this type.
+func (r *Rules) CapChannelAt(step uint8) string {
+	if channel := r.AtStep(step).Channel; slices.Contains(r.CountedApart, channel) {
+		return channel
+	}
+	return ""
+}
+
+// CountsTowards says whether a cap of events counts a mail with a result of CapChannelAt. owner is the channel that declares the cap, or
+// "" for the cap of a trigger, which counts every event.
+func CountsTowards(capChannel, owner string) bool {
+	return capChannel == "" || owner == "" || capChannel == owner
+}
+
 // SendsOn says whether the trigger or one of its steps names a channel.
 func (r Rules) SendsOn(channel string) bool {
 	return r.Channel == channel || channel != "" && slices.Contains(r.StepChannels, channel)

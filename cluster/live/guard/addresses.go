@@ -157,10 +157,10 @@ func (l *Ledger) RecentMails(row uint32, channel string, period, now int64) (rec
 }
 
 // UnrecordedMails is RecentMails for a cap that counts an event type. It returns the attempts that may yet become such events.
-func (l *Ledger) UnrecordedMails(row uint32, event string, period, now int64) (recent RecentMails) {
+func (l *Ledger) UnrecordedMails(row uint32, event, channel string, period, now int64) (recent RecentMails) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, it := range l.unrecorded(row, event) {
+	for _, it := range l.unrecorded(row, event, channel) {
 		if it.attempt.at > now-period {
 			recent.Count++
 			recent.Open = recent.Open || it.open(now)
@@ -176,5 +176,7 @@ func (c applier) decideBySharedCap(q *queue, it *item, others int) (why Reason, 
 	if left <= 0 {
 		return Cap, 0
 	}
-	return c.decideByCap(it.Row, Quota{Count: left, Per: q.Rules.Cap.Per}, q.Rules.CapOf, q.Rules.Channel)
+	limit := q.capsAt(it.Step)[0]
+	limit.Quota = Quota{Count: left, Per: limit.Per}
+	return c.decideByCap(it.Row, limit)
 }

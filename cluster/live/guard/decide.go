@@ -5,6 +5,7 @@ import (
 	"container/heap"
 	"fmt"
 
+	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/query/calendar"
 )
 
@@ -102,7 +103,7 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 	case o.rows[it.Row] && (reason == Once || reason == Every || reason == Cap):
 		reason = Turn
 		until = it.ready
-	case reason == Cap && o.capAwaitsOutcome(q.Rules.AtStep(it.Step), it.Row):
+	case reason == Cap && o.capAwaitsOutcome(q, it):
 		reason = Turn
 		until = o.now + outcomeWait
 	}
@@ -145,10 +146,10 @@ func (o *offerRound) examine(q *queue, it *item) bool {
 	return false
 }
 
-// capAwaitsOutcome says that a cap counts a mail of a row whose request is in flight.
-func (o *offerRound) capAwaitsOutcome(r *Rules, row uint32) bool {
-	for _, limit := range r.Caps() {
-		if limit.Of != "" && o.awaitsRecord(row, limit.Of) || limit.Of == "" && limit.Given() && o.openOnChannel(r.Channel)[row] {
+// capAwaitsOutcome says that a cap of an item counts a mail whose request is in flight.
+func (o *offerRound) capAwaitsOutcome(q *queue, it *item) bool {
+	for _, limit := range q.capsAt(it.Step) {
+		if limit.Of != "" && o.awaitsRecord(it.Row, limit) || limit.Of == "" && limit.Given() && o.openOnChannel(limit.channel)[it.Row] {
 			return true
 		}
 	}
@@ -275,23 +276,43 @@ func (c applier) decideByMails(q *queue, it *item) (why Reason, until int64) {
 	case had && r.Every > 0 && c.now < last+r.Every:
 		return Every, last + r.Every
 	}
-	atStep := r.AtStep(it.Step)
-	if why, until := c.decideByCap(row, atStep.Cap, atStep.CapOf, atStep.Channel); why != none {
-		return why, until
+	for _, limit := range q.capsAt(it.Step) {
+		if why, until := c.decideByCap(row, limit); why != none {
+			return why, until
+		}
 	}
-	return c.decideByCap(row, atStep.ChannelCap, atStep.ChannelCapOf, atStep.Channel)
+	return none, 0
+}
+
+// stepCap is a cap that the mail of a step must keep to.
+type stepCap struct {
+	guardrules.Cap
+	channel string // that of the step
+	owner   string // for a cap of events; see guardrules.CountsTowards
+}
+
+// capsAt returns the caps of a step. Either may not be given.
+func (q *queue) capsAt(step uint8) (caps [2]stepCap) {
+	r := q.Rules.AtStep(step)
+	for i, limit := range r.Caps() {
+		caps[i] = stepCap{Cap: limit, channel: r.Channel, owner: r.Channel}
+	}
+	if q.HasOwnCapOf {
+		caps[0].owner = ""
+	}
+	return caps
 }
 
 // decideByCap applies one cap, which counts the events of a type, or without one the mails on a channel.
-func (c applier) decideByCap(row uint32, limit Quota, event, channelName string) (why Reason, until int64) {
-	allowed := c.capOf(limit, row)
+func (c applier) decideByCap(row uint32, limit stepCap) (why Reason, until int64) {
+	allowed := c.capOf(limit.Quota, row)
 	if limit.Given() && allowed == 0 {
 		return Cap, 0
 	}
-	if event != "" {
-		return c.decideByEvents(row, event, Quota{Count: allowed, Per: limit.Per})
+	if limit.Of != "" {
+		return c.decideByEvents(row, limit, allowed)
 	}
-	if channel := c.channels[channelName]; channel != nil && limit.Given() {
+	if channel := c.channels[limit.channel]; channel != nil && limit.Given() {
 		if oldest, had := channel.oldestOfLast(row, allowed); had && c.now < oldest+limit.Per {
 			return Cap, oldest + limit.Per
 		}

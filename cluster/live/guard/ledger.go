@@ -34,7 +34,8 @@ type Shard interface {
 	// Record stores a mail as an event, before the command ends. It does nothing unless the contact still has the mail's row.
 	Record(Mail)
 	// EventTimes appends the times of a row's events of a type from an instant on, with those that Record has been given.
-	EventTimes(dst []int64, row uint32, event string, from int64) []int64
+	// It leaves out those that do not count towards the cap of the owner (guardrules.CountsTowards).
+	EventTimes(dst []int64, row uint32, event, owner string, from int64) []int64
 	eventShard
 }
 

@@ -37,7 +37,7 @@ func (numbered) Migrated(schema.SegmentID, *Transition)                         
 func (numbered) Repeats(uint32, schema.SegmentID, string) bool                   { return false }
 func (numbered) WakeSender(schema.SegmentID, Transition)                         {}
 func (numbered) Record(Mail)                                                     {}
-func (numbered) EventTimes(dst []int64, _ uint32, _ string, _ int64) []int64     { return dst }
+func (numbered) EventTimes(dst []int64, _ uint32, _, _ string, _ int64) []int64  { return dst }
 
 // fixture is a ledger with the trigger 1, which the sender 1 has opened.
 type fixture struct {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/catalog/guardrules"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -23,6 +24,8 @@ type Mail struct {
 	Segment  schema.SegmentID
 	Values   string // see Step.Values
 	IsOfFlow bool   // its trigger has later steps or a hold-out
+
+	CapChannel string // see guardrules.Rules.CapChannelAt
 }
 
 // setAttempt replaces the attempt of an item, and keeps queue.attempted up to date. a may be nil.
@@ -47,6 +50,7 @@ func (c applier) record(q *queue, it *item) {
 	c.shard.Record(Mail{
 		Transition: it.Transition, SentAt: it.attempt.at, Since: cmp.Or(q.Campaign.SentAt, it.At), RecordAs: q.Rules.Record, Trigger: q.Name,
 		Channel: q.channelOf(it), Segment: q.Segment, Values: it.attempt.values, IsOfFlow: q.Rules.IsFlow(),
+		CapChannel: q.Rules.CapChannelAt(it.Step),
 	})
 }
 
@@ -88,19 +92,24 @@ func (q *queue) unrecorded(row uint32) []*item {
 	return slices.Clone(q.attempted[row])
 }
 
-// unrecorded returns the items of a row whose attempts may become events of a type.
-func (l *Ledger) unrecorded(row uint32, event string) (found []*item) {
+// unrecorded returns the items of a row whose attempts may become events of a type, and count towards the cap of an owner.
+func (l *Ledger) unrecorded(row uint32, event, owner string) (found []*item) {
 	for _, q := range l.queues {
-		if q.Rules.Record == event {
-			found = append(found, q.attempted[row]...)
+		if q.Rules.Record != event {
+			continue
+		}
+		for _, it := range q.attempted[row] {
+			if guardrules.CountsTowards(q.Rules.CapChannelAt(it.Step), owner) {
+				found = append(found, it)
+			}
 		}
 	}
 	return found
 }
 
-// awaitsRecord says that a row has a mail in flight which would become an event of a type, and which a refusal would take back.
-func (c applier) awaitsRecord(row uint32, event string) bool {
-	return slices.ContainsFunc(c.unrecorded(row, event), func(it *item) bool { return it.open(c.now) })
+// awaitsRecord says that a row has a mail in flight which a cap of events counts, and which a refusal would take back.
+func (c applier) awaitsRecord(row uint32, limit stepCap) bool {
+	return slices.ContainsFunc(c.unrecorded(row, limit.Of, limit.owner), func(it *item) bool { return it.open(c.now) })
 }
 
 // holdsPlace says that an item's earlier attempt has taken a place under its cap for good: it will be recorded whether it is retried or
@@ -117,18 +126,18 @@ func (c applier) holdsPlace(q *queue, it *item, earlier *attempt) bool {
 	return false
 }
 
-// decideByEvents applies a cap that counts an event type.
-func (c applier) decideByEvents(row uint32, event string, limit Quota) (why Reason, until int64) {
+// decideByEvents applies a cap that counts an event type, and allows the contact so many.
+func (c applier) decideByEvents(row uint32, limit stepCap, allowed int) (why Reason, until int64) {
 	from := c.now - limit.Per + 1
-	times := c.shard.EventTimes(nil, row, event, from)
-	for _, it := range c.unrecorded(row, event) {
+	times := c.shard.EventTimes(nil, row, limit.Of, limit.owner, from)
+	for _, it := range c.unrecorded(row, limit.Of, limit.owner) {
 		if it.attempt.at >= from {
 			times = append(times, it.attempt.at)
 		}
 	}
-	if len(times) < limit.Count {
+	if len(times) < allowed {
 		return none, 0
 	}
 	slices.Sort(times)
-	return Cap, times[len(times)-limit.Count] + limit.Per
+	return Cap, times[len(times)-allowed] + limit.Per
 }

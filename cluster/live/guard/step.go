@@ -104,6 +104,8 @@ type Settings struct {
 	Name string `json:"name,omitempty"`
 	// Identity has the ledger follow the rules of data format 14. It is never taken back.
 	Identity bool `json:"identity,omitempty"`
+	// HasOwnCapOf says that Rules.CapOf is the trigger's own, and not that of its channel. It needs cluster version 15.
+	HasOwnCapOf bool `json:"has_own_cap_of,omitempty"`
 	// ChecksSkipped says that the sender checks recipients, and that there is a Skip.
 	ChecksSkipped bool `json:"checks_skipped,omitempty"`
 	// ChecksFirst says that the sender checks recipients before each offer.

@@ -108,13 +108,14 @@ func (s *sender) openGate(ctx context.Context) (_ *gate, err error) {
 	}
 	campaign := g.campaignSettings()
 	readsZones := slices.ContainsFunc(g.rules.AtAllSteps(), func(r *guard.Rules) bool { return r.Zone != "" || r.ChannelZone != "" })
+	hasOwnCapOf := t.Written().Rules().CapOf != "" && g.catalog.ClusterVersion() >= catalog.VersionOfSafeDefaults
 	// Last, replace exactly the senders that were read.
 	for shard, step := range steps {
 		step.Open = &guard.Opening{
 			Previous: g.reports[shard].Sender,
 			Settings: guard.Settings{
 				Rules: g.rules, Segment: t.Segment, OmitsEntered: !t.Entered, OmitsLeft: !t.Left, SpelledZones: readsZones, Epoch: t.Rewound,
-				Skip: t.Skip, SkipEnd: t.SkipEnd(shard), EvenExpiry: true, Identity: true,
+				Skip: t.Skip, SkipEnd: t.SkipEnd(shard), EvenExpiry: true, Identity: true, HasOwnCapOf: hasOwnCapOf,
 				ChecksSkipped: g.checksSkipped(), ChecksFirst: g.checksRecipients(), FollowsMerges: true, Campaign: campaign,
 			},
 		}

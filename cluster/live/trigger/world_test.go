@@ -361,7 +361,7 @@ func (worldShard) Repeats(uint32, schema.SegmentID, string) bool  { return false
 
 func (worldShard) WakeSender(schema.SegmentID, guard.Transition) {}
 
-func (s worldShard) EventTimes(dst []int64, row uint32, event string, from int64) []int64 {
+func (s worldShard) EventTimes(dst []int64, row uint32, event, _ string, from int64) []int64 {
 	for _, at := range s.in(row).storedEvents {
 		if event == mailEvent && at >= from {
 			dst = append(dst, at)

@@ -26,6 +26,9 @@ func WithMailProperties(sch *schema.Schema, rules *guardrules.Rules) (next *sche
 			next, err = write.AddEvent(next, event, props)
 		}
 	}
+	if _, exists := sch.Event(rules.Record); exists && err == nil && rules.MixesChannels() {
+		next, err = write.AddEvent(next, rules.Record, []schema.Property{{Name: guardrules.CapChannelProperty, Type: text}})
+	}
 	if err != nil || reflect.DeepEqual(next.Events, sch.Events) {
 		return sch, err
 	}

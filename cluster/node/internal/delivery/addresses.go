@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow/array"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/live/guard"
 	"github.com/musterdb/muster/cluster/live/trigger"
 	"github.com/musterdb/muster/cluster/node/internal/fsm"
@@ -245,17 +246,13 @@ func (d *Manager) recentMailsHere(ctx context.Context, g fsm.Replica, q recentMa
 // recentEvents counts a row's mails for a cap of events. An attempt becomes an event when it ends, so the attempts are read first: a mail
 // that ends in between is then counted twice instead of never, and as it was open, the sender asks again.
 func recentEvents(g fsm.Replica, l *guard.Ledger, q recentMailsRequest, row uint32, now int64) (guard.RecentMails, error) {
-	recent := l.UnrecordedMails(row, q.Event, q.Period, now)
+	recent := l.UnrecordedMails(row, q.Event, q.Channel, q.Period, now)
 	shard := g.State.Shard(q.Base)
 	if shard == nil {
 		return recent, fsm.ErrBaseDropped
 	}
 	err := shard.Read(func(v *storage.View) error {
-		if ev, exists := v.Schema().Event(q.Event); exists {
-			for range v.Events.EventsOf(ev.ID, row, now-q.Period+1, math.MaxInt64) {
-				recent.Count++
-			}
-		}
+		recent.Count += len(live.AppendCountedTimes(nil, v, row, q.Event, q.Channel, now-q.Period+1))
 		return nil
 	})
 	return recent, err
