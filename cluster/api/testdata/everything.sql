@@ -78,7 +78,7 @@ CREATE EVENT series_holdout;
 CREATE TRIGGER series ON SEGMENT dormant ENTERED WITH (channel = letters, holdout = 2.5, record = series_mail, record_holdout = series_holdout)
   THEN AFTER 1d THEN AFTER 36h WHERE (age > 20) WITH (channel = letters);
 CREATE TRIGGER letter ON EVENT "order placed" WHERE REACHABLE BY letters WITH (channel = letters, hours = '10:00-12:00', cap = 1 PER 1d);
-CREATE TRIGGER receipt ON EVENT "order placed" POST $receipt_url THEN AFTER 7d WITH (channel = letters);
+CREATE TRIGGER receipt ON EVENT "order placed" POST $receipt_url WITH (record = series_mail) THEN AFTER 7d WITH (channel = letters);
 CREATE TRIGGER topic ON SEGMENT top PRODUCE 'kafka://PEER/moves' WITH (tls = true, sasl = plain, user = 'Ann', password = $topic_password);
 
 CREATE EVENT report (kind TEXT, no INT, "sum" INT, robot BOOL)
