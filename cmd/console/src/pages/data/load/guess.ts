@@ -53,7 +53,8 @@ function columnsLike(sample: Sample, isLike: (value: string, column: string) => 
 const writtenDay =
   /^(\d{4}-\d\d?-\d\d?|\d\d?[./-]\d\d?[./-]\d{2,4}|\d{4}\/\d\d?\/\d\d?|\d\d?[ -]\p{L}{3,}\.?[ -]\d{2,4}|\p{L}{3,}\.? \d\d?,? \d{4})/u;
 const countedTime = /^(\d{5}([.,]\d+)?|\d{8}|\d{10}|\d{13})$/;
-const isTime = (value: string, column: string) => writtenDay.test(value) || (countedTime.test(value) && /time|date/i.test(column));
+export const isWrittenDay = (value: string): boolean => writtenDay.test(value);
+const isTime = (value: string, column: string) => isWrittenDay(value) || (countedTime.test(value) && /time|date/i.test(column));
 const isAmount = (value: string) => /^[-(]?\p{Sc}?\s?-?\d[\d.,\s]*\p{Sc}?\)?$/u.test(value);
 
 export function timeColumn(sample: Sample): string | undefined {

@@ -21,6 +21,7 @@ test('the dates of a list are read in their order, or not at all', () => {
 test('personal columns of events are told by their names or their values', () => {
   const isPersonal = ([column = '', ...values]: string[]) =>
     isPersonalInEvents({ fileName: '', columns: ['who', column], rows: values.map((value) => ['a', value]) }, column, 'who');
+  const named = (column: string) => [column, 'x1'];
   const personal = [
     ['Shipping Address1', '1 Elm Road'],
     ['billing_first_name', 'Ann'],
@@ -30,6 +31,10 @@ test('personal columns of events are told by their names or their values', () =>
     ['cc', 'a@mail.example'],
     ['Handy', '+49 170 1234567'],
     ['Name', 'Ann Lee', 'Ann Lee'],
+    ['Reach me', '0170 1234567'],
+    ...['First Name (Billing)', 'Last Name (Shipping)', 'Address 1&2 (Billing)', 'Postcode (Billing)', 'Phone (Billing)'].map(named),
+    ...['name_billing', 'lastnamebilling', 'ShipToName', 'Name, First', 'Address (Shipping) Line 2', 'Billing Surname'].map(named),
+    ...['Vorname (Rechnung)', 'PLZ Lieferung', 'Company (Billing)', 'Tel. (Billing)', 'Name of customer', 'Phone 2'].map(named),
   ];
   expect(personal.filter((column) => !isPersonal(column))).toEqual([]);
   const others = [
@@ -40,6 +45,9 @@ test('personal columns of events are told by their names or their values', () =>
     ['Shipping Country', 'NO'],
     ['Accepts email', 'yes'],
     ['tip', '2'],
+    ['Due', '01/02/2026 10'],
+    ['Order', '028-1234567-1234567'],
+    ...['Country (Billing)', 'Item Name', 'Shipping Method Name', 'Order Shipping Amount', 'Customer', 'Invoice No'].map(named),
   ];
   expect(others.filter(isPersonal)).toEqual([]);
 });
