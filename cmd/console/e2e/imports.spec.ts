@@ -63,7 +63,8 @@ test('Shopify’s orders have its totals and no personal data, and a refund in t
   await screenshots(page, 'refund');
   await button(page, 'They are corrections, and replace their events').click();
   await load(page);
-  await expect(page.getByText('The lines make 0 new orders, and correct 1.')).toBeVisible();
+  await expect(page.getByText('The lines make 0 new orders, and correct 2.')).toBeVisible();
+  expect(await rowsOf(client, 'SELECT "Name", "Refunded Amount" FROM purchase ORDER BY 1')).toEqual(['#1 76.90', '#2 0.00']);
   expect(await orders()).toEqual(['#1 refunded NO 76.90', '#2 paid SE 47.90']);
 });
 

@@ -126,7 +126,7 @@ function ChosenFile({ file, plan: given, schema, onChoose }: Chosen & { schema: 
       const type = copiedColumn(previewed?.result, name)?.type;
       return type ? { name, type } : [];
     });
-    start({ plan: agreed, schema, manner, personal, isRemembered: given === undefined });
+    start({ plan: agreed, schema, manner, personal, overlap: previewed?.overlap, isRemembered: given === undefined });
   };
   const aside = (
     <>

@@ -3,8 +3,9 @@ import { Button, Checkbox, Notice, Plain, Select, TextField, useNames } from '..
 import { asContacts, asEvents, seemsOfUnsubscribed, repeatedOrderColumn, withOrders } from './guess';
 import { canBeKey } from './key';
 import { KnownContacts } from './KnownContacts';
-import { fieldsOf, linesTypeOf, newKeyOf } from './plan';
+import { fieldsOf, linesTypeOf, newKeyOf, type Orders } from './plan';
 import type { Planned } from './planned';
+import { moneyOf } from './totals';
 import { useMayFindBy, useSurroundings } from './usePreview';
 import { ValueDialog } from './ValueDialog';
 
@@ -123,6 +124,11 @@ function Grouping({ plan, onChange, sample, schema, event }: Planned & { event: 
   const repeated = repeatedOrderColumn(sample);
   const first = repeated ?? numbers[0];
   if (first === undefined) return null;
+  const chooseAmount = (chosen: Orders) => {
+    const changed = { ...plan, orders: chosen };
+    const money = moneyOf(changed, sample);
+    onChange({ ...changed, totals: money && { column: money.column, of: money.of, isOfThisFile: true } });
+  };
   return (
     <div className={orders || repeated ? 'data-offer stack' : undefined}>
       <Checkbox isSelected={orders !== undefined} onChange={(isOn) => onChange(withOrders(plan, sample, isOn ? first : undefined))}>
@@ -148,14 +154,14 @@ function Grouping({ plan, onChange, sample, schema, event }: Planned & { event: 
               className="data-narrow"
               options={[{ id: 'none', label: 'none' }, ...fields.map(({ key, name }) => ({ id: key, label: name }))]}
               value={fields.find(({ key }) => key === orders.amount)?.key ?? 'none'}
-              onChange={(id) => onChange({ ...plan, orders: { ...orders, amount: id === 'none' ? undefined : id } })}
+              onChange={(id) => chooseAmount({ ...orders, amount: id === 'none' ? undefined : id })}
             />
             <Select
               label="Amount of an order"
               className="data-narrow"
               options={[{ id: 'sum', label: 'the sum of its lines' }, ...numbers.map((name) => choice(name))]}
               value={idOf(orders.total ?? undefined) ?? 'sum'}
-              onChange={(id) => onChange({ ...plan, orders: { ...orders, total: id === 'sum' ? null : id.slice(1) } })}
+              onChange={(id) => chooseAmount({ ...orders, total: id === 'sum' ? null : id.slice(1) })}
             />
           </div>
           <p className="muted">

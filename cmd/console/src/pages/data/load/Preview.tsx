@@ -7,17 +7,19 @@ import { copiedColumn, type Copied } from './copy';
 import { asEvents, guessEventName, timeColumn, type Sample } from './guess';
 import type { Previewed } from './key';
 import { takingFile, type Option } from './options';
+import { OrderQuestions } from './OrderQuestions';
 import { OtherAddresses } from './OtherAddresses';
 import { addsToLists, canCreate, fieldsOf, hasOption, listsOf, newKeyOf, overwrites, ownTagsOf, secondPlanOf, taggingOf } from './plan';
 import type { Plan } from './plan';
 import { Doubts, Notes, Obstacle } from './Questions';
 import { Rejections } from './Rejections';
+import type { Reviewed } from './review';
 import { trial, type Manner } from './statement';
 import { Strangers } from './Strangers';
 import { useSurroundings } from './usePreview';
 
 interface PreviewProps {
-  previewed: Previewed;
+  previewed: Reviewed;
   file: File;
   sample: Sample;
   schema: Schema;
@@ -37,7 +39,7 @@ export function Preview(props: PreviewProps) {
   const { previewed, file, schema, channels, lacksAnswer, statementOf, onChange, onAnswer, onLoad } = props;
   const [sending, setSending] = useState<Sending | null>(null);
   const [ignoresIds, setIgnoresIds] = useState(false);
-  const { plan, result, error, readdressed } = previewed;
+  const { plan, result, error, readdressed, doubted, overlap } = previewed;
   if (error) return <Obstacle error={error} onAnswer={onAnswer} />;
   const isUnsafe = readdressed !== undefined && !ignoresIds;
   const strangers = <Strangers previewed={previewed} file={file} schema={schema} channels={channels} isDisabled={isUnsafe} />;
@@ -54,14 +56,16 @@ export function Preview(props: PreviewProps) {
   const triggers = result.triggers ?? [];
   const areIn = (compared?.already_in ?? 0) + (compared?.differing ?? 0);
   // The lines may be in while their orders are not, if a load was stopped between the two.
-  const hasWork = stored + (compared?.removed ?? 0) > 0 || (plan.orders !== undefined && areIn > 0);
+  const hasWork = stored + (compared?.removed ?? 0) > 0 || ((plan.orders ?? overlap) !== undefined && areIn > 0);
   const isUndecided = triggers.length > 0 && sending === null;
-  const isBlocked = isUndecided || lacksAnswer || isUnsafe;
+  const isAsked = doubted !== undefined || (overlap !== undefined && plan.storedOrders === undefined);
+  const isBlocked = isAsked || isUndecided || lacksAnswer || isUnsafe;
   // The dry run of a new key has only estimated which values are no addresses.
   const manner = { skip: rejected > 0 || isKeyNew, silent: sending === 'silent' };
   return (
     <>
       <Doubts result={result} onAnswer={onAnswer} />
+      <OrderQuestions {...props} />
       <Card title="What the load does" aside="the file is not loaded yet" statement={statementOf(manner)}>
         <Figures figures={plan.event === null ? figuresOfContacts(previewed, schema) : figuresOfEvents(previewed)} />
         {readdressed && <OtherAddresses {...{ readdressed, plan, file, onChange }} isIgnored={ignoresIds} onIgnore={setIgnoresIds} />}
@@ -72,7 +76,7 @@ export function Preview(props: PreviewProps) {
         {triggers.length > 0 && <Triggers triggers={triggers} value={sending} onChange={setSending} />}
         <div className="row">
           <Button variant="primary" isDisabled={!hasWork || isBlocked} onPress={() => onLoad(manner)}>
-            {stored === 0 && plan.orders ? 'Make orders of the stored lines' : `Load ${formatCount(stored, 'row')}`}
+            {stored === 0 && plan.orders && !overlap ? 'Make orders of the stored lines' : `Load ${formatCount(stored, 'row')}`}
             {stored > 0 && rejected > 0 && `, leave out ${formatNumber(rejected)}`}
           </Button>
           {areIn > 0 && triggers.length === 0 && (
@@ -80,6 +84,7 @@ export function Preview(props: PreviewProps) {
               Load all rows, and count those that are in twice
             </Button>
           )}
+          {isAsked && <span className="muted">First answer the question above.</span>}
           {lacksAnswer && <span className="muted">First say above whether these people have agreed.</span>}
         </div>
       </Card>

@@ -1,7 +1,7 @@
 // Makes a first plan of the names and the first rows of a file. The form shows each guess, and nothing is written on one alone.
 import type { Schema } from '../../../api';
 import { isOfReading } from './options';
-import { keyOfColumn, keyOfComputed, linesTypeOf, type Computed, type Formula, type Plan } from './plan';
+import { keyOfColumn, keyOfComputed, linesTypeOf, type Computed, type Formula, type Plan, type Totals } from './plan';
 import { meaningOf } from './usual';
 
 export interface Sample {
@@ -25,6 +25,7 @@ const named = {
   order: [/^(order|invoice|receipt|transaction|basket)(id|no|nr|number|name)?$/],
   quantity: [/^(lineitem|item|line)?(quantity|qty|units)$/],
   price: [/^(lineitem|item|unit)?price$/],
+  ofLine: [/^(lineitem|item|product|article)|^(sku|stockcode|variant)/],
   amount: [/^(line(item)?|item|row)(amount|total|value)$/, /^(amount|revenue|sales|total|value|total(price|amount))$/],
   /** The first says of what it is the total. The second may also be that of a line. */
   total: [/^((order|invoice|grand)total(amount)?|order(amount|value)|totalpaid)$/, /^total(price|amount)?$/],
@@ -95,23 +96,33 @@ function shareOfRepeats({ columns, rows }: Sample, ...keys: string[]): number {
 const isOfShopify = ({ columns }: Sample) => columns.includes('Lineitem name');
 
 // Shopify calls it Name.
-const orderColumn = (sample: Sample) => columnNamed(sample.columns, isOfShopify(sample) ? [/^name$/] : named.order);
+export const orderColumn = (sample: Sample): string | undefined =>
+  columnNamed(sample.columns, isOfShopify(sample) ? [/^name$/] : named.order);
 
-/** The column with the number of an order, if several rows have one order. Shopify's next export will, even if this one does not. */
+/** Says whether a name is that of something which each line of an order has for itself, such as its product. */
+export const isNameOfLine = (name: string): boolean =>
+  columnNamed([name], [...named.ofLine, ...named.quantity, ...named.price]) !== undefined;
+
+/** The column with the number of an order, if several rows have one order. The next export of sold products will, even if this one does not. */
 export function repeatedOrderColumn(sample: Sample): string | undefined {
   const column = orderColumn(sample);
-  return column !== undefined && (shareOfRepeats(sample, column) > 0 || isOfShopify(sample)) ? column : undefined;
+  const hasMoney = columnNamed(sample.columns, [...named.price, ...named.amount, ...named.total]) !== undefined;
+  const isOfProducts = isOfShopify(sample) || (hasMoney && sample.columns.some(isNameOfLine));
+  return column !== undefined && (shareOfRepeats(sample, column) > 0 || isOfProducts) ? column : undefined;
 }
 
 /** The cells of a column in each order that has several lines. */
-function cellsOfOrders({ columns, rows }: Sample, number: string, column: string): string[][] {
+export function cellsOfOrders({ columns, rows }: Sample, number: string, column: string): string[][] {
   const [key, at] = [columns.indexOf(number), columns.indexOf(column)];
   const numbered = rows.filter((row) => row[key]);
   const orders = [...Map.groupBy(numbered, (row) => row[key]).values()].filter((lines) => lines.length > 1);
   return orders.map((lines) => lines.map((row) => row[at]?.trim() ?? ''));
 }
 
-const isSteady = (cells: string[]) => new Set(cells.filter(Boolean)).size <= 1;
+export const isNegative = (cell: string): boolean => /[-(]/.test(cell);
+
+/** A return has an amount of its own, also where the lines repeat the total of their order. */
+const isSteady = (cells: string[]) => new Set(cells.filter((cell) => cell && !isNegative(cell))).size <= 1;
 
 function productOf(sample: Sample): Extract<Formula, { kind: 'calculation' }> | undefined {
   const numbers = columnsLike(sample, isAmount);
@@ -120,14 +131,43 @@ function productOf(sample: Sample): Extract<Formula, { kind: 'calculation' }> | 
   return { kind: 'calculation', x: { column: quantity }, sign: '*', y: { column: price } };
 }
 
-/** Says whether a column has the quantity times the price in each row. */
-function equalsProduct(sample: Sample, column: string): boolean {
+const numberIn = (cell = '') =>
+  parseFloat(
+    cell
+      .replace(/[.,](?=.*[.,])/g, '')
+      .replace(',', '.')
+      .replace(/[^\d.-]/g, ''),
+  );
+const isSameMoney = (a: number, b: number) => Math.abs(a - b) < 0.005;
+
+/** The quantity times the price of a row. NaN if the file has no such columns. */
+function productIn(sample: Sample): (row: string[]) => number {
   const product = productOf(sample);
-  if (!product) return false;
-  const factors = [product.x, product.y].map((operand) => ('column' in operand ? operand.column : ''));
-  const numberIn = (row: string[], name: string) =>
-    parseFloat(row[sample.columns.indexOf(name)]?.replace(',', '.').replace(/[^\d.-]/g, '') ?? '');
-  return sample.rows.every((row) => Math.abs(factors.reduce((all, name) => all * numberIn(row, name), 1) - numberIn(row, column)) < 0.005);
+  const places = [product?.x, product?.y].map((operand) => (operand && 'column' in operand ? sample.columns.indexOf(operand.column) : -1));
+  return (row) => places.reduce((all, at) => all * numberIn(row[at]), 1);
+}
+
+/** Says whether a column has the quantity times the price in each row. */
+export function equalsProduct(sample: Sample, column: string): boolean {
+  const [product, at] = [productIn(sample), sample.columns.indexOf(column)];
+  return sample.rows.every((row) => isSameMoney(product(row), numberIn(row[at])));
+}
+
+/** Says whether lines of different worth repeat a figure that is nearer to their sum than to any of them, as no discount of a line is. */
+export function showsOrderTotals(sample: Sample, number: string, column: string): boolean {
+  const [product, key, at] = [productIn(sample), sample.columns.indexOf(number), sample.columns.indexOf(column)];
+  const filled = sample.rows.filter((row) => row[key] && row[at]);
+  return [...Map.groupBy(filled, (row) => JSON.stringify([row[key], row[at]])).values()].some((lines) => {
+    const [worths, total] = [lines.map(product), numberIn(lines[0]?.[at])];
+    const offSum = Math.abs(total - worths.reduce((sum, worth) => sum + worth, 0));
+    return new Set(worths).size > 1 && worths.every((worth) => offSum < Math.abs(total - worth));
+  });
+}
+
+/** Of what a column has the amount, if its name says so. */
+export function meaningByName(sample: Sample, column: string): Totals['of'] | undefined {
+  if (columnNamed([column], named.amount.slice(0, 1)) !== undefined || isNameOfLine(column)) return 'line';
+  return columnNamed([column], isOfShopify(sample) ? named.total : named.total.slice(0, 1)) === undefined ? undefined : 'order';
 }
 
 /** The column with the total of an order. Unlike the sum of the lines, it has the discounts and the shipping. */
@@ -153,6 +193,15 @@ function computedAmount(sample: Sample, isGrouped: boolean): Computed[] {
   const [product, column] = [productOf(sample), amountColumn(sample, isGrouped)];
   if (!product || columnNamed(sample.columns, [/^amount$/]) !== undefined) return [];
   return [{ name: 'amount', formula: column === undefined ? product : { kind: 'column', column } }];
+}
+
+/** Has a guessed amount of a line be a column, or without one the quantity times the price. A formula of the user's stays. */
+export function withComputedAmount(plan: Plan, sample: Sample, column: string | undefined): Plan {
+  const product = productOf(sample);
+  const formula: Formula | undefined = column === undefined ? product : { kind: 'column', column };
+  const isGuessed = (one: Computed) =>
+    one.name === 'amount' && (one.formula.kind === 'column' || JSON.stringify(one.formula) === JSON.stringify(product));
+  return { ...plan, computed: plan.computed.map((one) => (formula && isGuessed(one) ? { ...one, formula } : one)) };
 }
 
 /** The key of the field with the money of one row. */

@@ -66,6 +66,8 @@ function hasNamesOfPeople({ columns, rows }: Sample, column: string, contact: st
 
 /** Says whether a column of events has personal data. Unlike the attributes of contacts, nothing can mask it there. */
 export function isPersonalInEvents(sample: Sample, column: string, contact: string | undefined): boolean {
-  const isName = spellingsOf(column).some((name) => ['firstName', 'lastName'].includes(meaningOf(name) ?? '')) || hasNamesOfPeople(sample, column, contact);
+  const isName =
+    spellingsOf(column).some((name) => ['firstName', 'lastName'].includes(meaningOf(name) ?? '')) ||
+    hasNamesOfPeople(sample, column, contact);
   return isName || isNamed(column, ofPerson) || hasAddresses(sample, column);
 }

@@ -26,6 +26,9 @@ export interface Plan {
   computed: Computed[];
   /** Set if the rows are lines of orders. */
   orders?: Orders;
+  totals?: Totals;
+  /** What the user has said about the stored lines of the file's orders that it lacks. It holds for one file. */
+  storedOrders?: 'keep' | 'replace';
   /** Of contacts: an empty cell clears the stored value. */
   clearsEmpty?: boolean;
   /** Of contacts: a list such as the tags loses the values that its cell lacks. */
@@ -93,6 +96,14 @@ export interface Orders {
   amount?: string;
   /** The column with the total of an order, which one or all of its lines have. With null that is the sum of the lines. */
   total?: string | null;
+}
+
+/** What the user has said of a column of money: it has the amount of each line, or that of its order. */
+export interface Totals {
+  column: string;
+  of: 'line' | 'order';
+  /** An answer about an earlier file holds only as long as the rows do not contradict it. */
+  isOfThisFile?: boolean;
 }
 
 /** A column of the file or a computed one, with the attribute or property that it fills. */

@@ -41,7 +41,8 @@ const isLasting = (option: Option) =>
   /^(only_.*|key)$/.test(option.name);
 
 export function remember(base: string, fileName: string, plan: Plan): void {
-  const lasting = { ...plan, tag: undefined, options: plan.options.filter(isLasting) };
+  const totals = plan.totals && { ...plan.totals, isOfThisFile: undefined };
+  const lasting = { ...plan, totals, storedOrders: undefined, tag: undefined, options: plan.options.filter(isLasting) };
   const others = read(base).filter((other) => !hasColumns(other, plan.columns));
   keep(keyOf(base), [{ fileName, plan: lasting }, ...others].slice(0, mostRemembered));
 }

@@ -97,13 +97,13 @@ function whoseOf({ event, by, contact }: Plan, isStandIn: boolean): string[] {
   return event === null ? [standIn, `${quoteName(by)} = trim(${column})`] : [standIn];
 }
 
-function mappingOf(plan: Plan, schema: Schema, isStandIn: boolean): string[] {
+function mappingOf(plan: Plan, schema: Schema, isStandIn: boolean, mentionedElsewhere: string[] = []): string[] {
   const time = plan.event === null ? undefined : plan.time;
   const keys = [...whoseOf(plan, isStandIn), ...(time === undefined ? [] : [`time = ${time === null ? 'now()' : quoteName(time)}`])];
   const consents = consentsOf(plan);
   const inExpressions = [...plan.computed.flatMap(({ formula }) => columnsIn(formula)), ...consents.map(({ column }) => column)];
   // A * passes over the columns that the list mentions, and takes all others. To leave one out by "= NULL" would clear its attribute.
-  const mentioned = new Set([plan.contact, time, ...inExpressions]);
+  const mentioned = new Set([plan.contact, time, ...inExpressions, ...mentionedElsewhere]);
   const fields = fieldsOf(plan, schema).filter(({ isSought }) => !isSought);
   const hasStar = fields.every(({ column, isLeftOut }) => !isLeftOut || mentioned.has(column));
   const listed = fields.filter(({ column, isLeftOut, isPlain }) => !isLeftOut && !(hasStar && isPlain && !mentioned.has(column)));
@@ -152,6 +152,28 @@ export function copyStatement(fileName: string, plan: Plan, schema: Schema, mann
     manner,
     where,
   );
+}
+
+/** The dry run in which the lines that repeat one total of an order share a value of the property `part`. */
+export function totalsStatement(fileName: string, plan: Plan, schema: Schema, part: string): string {
+  const [number, total] = [plan.orders?.number ?? '', plan.orders?.total ?? ''];
+  const ofReturn = plan.time ? `CASE WHEN ${folded(total)} MATCHES '[-(]' THEN ${folded(plan.time)} END` : "''";
+  const isStandIn = needsStandIn(plan, schema, trial);
+  const mapping = [
+    ...mappingOf(plan, schema, isStandIn, [number, total]),
+    `${quoteName(part)} = concat(${folded(number)}, '|', ${folded(total)}, '|', ${ofReturn})`,
+  ];
+  return statementOf(rowsTypeOf(plan) ?? '', fileName, mapping, plan.options.filter(isOfReading), { ...trial, again: true });
+}
+
+/**
+ * The dry run whose rejections have the cells of a column, because none is both a yes or no and a time.
+ * A strict base takes no further attribute, so there the cells that can be times are missing.
+ */
+export function cellsStatement(fileName: string, column: string, options: Option[], schema: Schema): string {
+  const asAnswer = schema.mode === 'strict' ? [] : [`"is it so" = CAST(${quoteName(column)} AS BOOL)`];
+  const mapping = ["id = 'any'", ...asAnswer, `created_at = ${quoteName(column)}`];
+  return statementOf('contacts', fileName, mapping, options.filter(isOfReading), trial);
 }
 
 /** The dry run of the rows that opt out of one consent. Undefined if no row can. */

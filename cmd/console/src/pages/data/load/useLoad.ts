@@ -15,6 +15,7 @@ import { ordersOf, type OrdersFile } from './orders';
 import { newKeyOf, secondPlanOf, taggingOf, type Plan } from './plan';
 import { remember } from './remembered';
 import { copyStatement, trial, type Manner } from './statement';
+import { deleteMovedOrders, deleteOutdatedLines, type Overlap } from './storedOrders';
 
 /** What the user has seen in the preview and agreed to. */
 export interface Job {
@@ -24,6 +25,8 @@ export interface Job {
   manner: Manner;
   /** New attributes that are personal. */
   personal: { name: string; type: string }[];
+  /** The stored orders about which the plan has an answer. */
+  overlap?: Overlap;
   /** The plan is offered for the next file with these columns. */
   isRemembered: boolean;
 }
@@ -65,6 +68,16 @@ async function storeOrders(client: Client, { file, plan, number }: OrdersFile, m
   return needsLook ? undefined : resultOf(await run({}));
 }
 
+/** Call it once the file is loaded. It leaves its orders with no other lines and no other contact than the file gives them. */
+async function replaceOrders(client: Client, file: File, { plan, overlap }: Job, signal: AbortSignal) {
+  if (!overlap || plan.storedOrders !== 'replace') return;
+  const schema = await client.schema(signal);
+  // The triggers have seen these rows before.
+  const statement = copyStatement(file.name, plan, schema, { skip: true, silent: true });
+  if (await deleteOutdatedLines(client, overlap, signal)) resultOf(await runCopy(client, statement, file, { signal }));
+  if (plan.orders && plan.event !== null) await deleteMovedOrders(client, plan.event, overlap, signal);
+}
+
 async function giveTag(client: Client, file: File, job: Job, signal: AbortSignal): Promise<Load['second']> {
   const plan = secondPlanOf(job.plan, job.schema);
   const schema = plan && (await client.schema(signal));
@@ -101,12 +114,13 @@ export function useLoad(file: File) {
       const { result, error } = await runCopy(client, statement, file, { signal, onProgress: (progress) => update({ progress }) });
       update({ result });
       if (error) throw error;
-      hasCorrected = !!result.compared?.replaced;
+      hasCorrected = !!result.compared?.replaced || job.overlap !== undefined;
       if (job.isRemembered) remember(client.base, file.name, job.plan);
     };
     const finish = async () => {
       update({ second: await giveTag(client, file, job, signal) });
       if (job.plan.orders) update({ state: 'grouping' });
+      await replaceOrders(client, file, job, signal);
       const orders = await ordersOf(client, job.plan, job.schema, hasCorrected, signal);
       update({ orders: orders && { ...orders, result: await storeOrders(client, orders, mayDefine, signal) }, state: 'done' });
     };

@@ -5,12 +5,13 @@ import { loadAddressing, withAddress, type MayFindBy } from './address';
 import { questionsOf, useAsking, withAgreements, type Asking } from './asking';
 import { runCopy, type Outcome, type Progress } from './copy';
 import { guessPlan, type Sample, type Surroundings } from './guess';
-import { preview, type Previewed } from './key';
+import { preview } from './key';
 import { isOfCells, isOfLayout, isOfReading, withOption, type Option } from './options';
 import { summedOf } from './orders';
 import { hasAddresses, isPersonalInEvents } from './personal';
 import { fieldsOf, type Plan } from './plan';
 import { recall } from './remembered';
+import { reviewOrders, type Reviewed } from './review';
 import { isHeader, readSample } from './sample';
 
 export function useMayFindBy(): MayFindBy {
@@ -48,9 +49,9 @@ export interface Planning {
   setOptions: (options: Option[]) => void;
   answer: (...options: Option[]) => void;
   /** The dry run of exactly this plan. Null if the plan lacks its contact. */
-  previewed?: Previewed | null;
+  previewed?: Reviewed | null;
   /** The newest one, which stays in sight while the next is under way. */
-  last?: Previewed | null;
+  last?: Reviewed | null;
   pending: boolean;
   progress?: Progress;
   /** Why the file cannot be read at all. */
@@ -115,7 +116,9 @@ export function usePreview(file: File, schema: Schema, given: Plan | undefined, 
       runs.set(statement, outcome);
       return outcome;
     };
-    return plan && sample ? preview(plan, { client, signal, run, mayFindBy, schema, sample }) : null;
+    if (!plan || !sample) return null;
+    const previewed = await preview(plan, { client, signal, run, mayFindBy, schema, sample });
+    return previewed && reviewOrders({ client, signal, file, sample, schema }, previewed, surroundings.mayGroup);
   });
   const previewed = tried.pending ? undefined : tried.data;
   return {
