@@ -14,7 +14,7 @@ import (
 func (f *mailing) waitingKeys(trigger string) (keys []string) {
 	for row := range strings.Lines(f.do("SHOW HELD OF TRIGGER " + trigger)) {
 		if cells := strings.Split(strings.TrimSpace(row), " | "); slices.Contains(cells, "waiting") {
-			keys = append(keys, cells[len(cells)-2]) // the step of a flow comes after the key
+			keys = append(keys, cells[len(cells)-3]) // the step and the channel come after the key
 		}
 	}
 	slices.Sort(keys)
