@@ -168,11 +168,12 @@ func countEntries(ledger Ledger) (counts runEntries) {
 	for e := range ledger.All() {
 		hasTombstones[e.Base()] = hasTombstones[e.Base()] || e.Kind() == Tombstone
 	}
+	contacts := map[ContactHash]bool{} // each attempt of an erasure has its own entry
 	for e := range ledger.All() {
 		switch e.Kind() {
 		case ErasedContact, ErasedEarlier:
 			if hasTombstones[e.Base()] {
-				counts.contacts++
+				contacts[e.Contact()] = true
 			}
 		case ErasedBase:
 			counts.bases++
@@ -181,6 +182,7 @@ func countEntries(ledger Ledger) (counts runEntries) {
 		case Tombstone:
 		}
 	}
+	counts.contacts = uint64(len(contacts))
 	if len(ledger) > 0 && counts == (runEntries{}) {
 		counts.hasOthers = true
 	}

@@ -32,3 +32,15 @@ func TestRehearsalOfAnUpgradeIsNamedAndCanBeLeftOut(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedErasureCountsOnce(t *testing.T) {
+	const salt, base = Salt("salt"), 1
+	var ledger Ledger
+	for _, id := range []string{"a", "a", "b"} {
+		erasure, tombstone := salt.NewErasure(base, []byte(id)), salt.NewTombstone(base, uint64(id[0]), 1)
+		ledger = append(append(ledger, erasure[:]...), tombstone[:]...)
+	}
+	if got := countEntries(ledger).String(); got != "2 erased contacts" {
+		t.Error(got)
+	}
+}
