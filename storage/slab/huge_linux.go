@@ -1,5 +1,3 @@
-//go:build !race && !invariants
-
 package slab
 
 import "golang.org/x/sys/unix"
