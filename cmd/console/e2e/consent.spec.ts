@@ -120,7 +120,7 @@ test('a trigger on no channel is named, and obeys refusals once it has one', asy
   await button(page, 'Save').click();
   await expect(figure(page, 'Held back')).toHaveText('0');
   for (const id of ['ann', 'ben']) await client.query(`TRACK cart FOR '${id}'`);
-  await expect(region(page, 'Held back')).toContainText('The address has unsubscribed');
+  await expect(region(page, 'Held back')).toContainText('Has unsubscribed');
   await expectSoon(receiver.contacts, ['ben']);
   await expect(page.getByText('On no channel')).toBeHidden();
 });
