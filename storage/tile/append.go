@@ -50,6 +50,7 @@ type scratch struct {
 	iota   []uint32
 	halved []uint32   // events of a block that is split, by part
 	late   []uint32   // those of a part's second half
+	merged []int64    // ms of the events of a block that is split, and then of those that arrive
 	times  []int64    // of a block that is being copied
 	ops    [][]lifeOp // for drafts to use
 	ranges []eventRange
@@ -342,8 +343,13 @@ func (tx *Tx) store(d *draft, b *Batch, cols []values, events []uint32) {
 		for from > 0 && scr.slots[events[from-1]] == slot {
 			from--
 		}
-		tx.appendRun(d, int(slot), b, cols, events[from:end])
-		tx.split(d, int(slot))
+		run := arrivals{b, cols, events[from:end]}
+		d.todo = min(d.todo, d.blocks[slot].h.span)
+		if parts := scr.partsWith(d.blocks[slot].h, run); parts != nil {
+			tx.split(d, int(slot), parts, run)
+		} else {
+			tx.appendRun(d, int(slot), run)
+		}
 		end = from
 	}
 }
@@ -418,25 +424,36 @@ func (tx *Tx) newBlock(d *draft, ms int64) {
 	d.insert(i, h)
 }
 
+// arrivals are some events of a batch, in their order of arrival.
+type arrivals struct {
+	batch  *Batch
+	cols   []values
+	events []uint32 // places in the batch
+}
+
 // appendRun adds events to one block, whose memory it lays out anew if they do not fit.
-func (tx *Tx) appendRun(d *draft, slot int, b *Batch, cols []values, run []uint32) {
+func (tx *Tx) appendRun(d *draft, slot int, run arrivals) {
 	h := tx.mutable(d, slot)
-	if sp, fits := h.require(d.info, b, cols, run); !fits {
+	if sp, fits := h.require(d.info, run); !fits {
 		g := tx.relayout(d.info, h, sp)
 		tx.replace(d, slot, g)
 		h = g
 	}
+	tx.put(h, run)
+}
+
+// put appends events to a block that has room and vectors for them.
+func (tx *Tx) put(h *header, run arrivals) {
 	at := int(h.n)
-	d.todo = min(d.todo, h.span)
-	h.n += uint32(len(run))
-	h.putTimes(at, b, run)
+	h.n += uint32(len(run.events))
+	h.putTimes(at, run.batch, run.events)
 	h.noteOrder(at)
 	if h.has(flagIDs) {
-		h.putIDs(at, b.IDs, run)
+		h.putIDs(at, run.batch.IDs, run.events)
 	}
 	ls := h.vectorList()
 	for i := range ls {
-		tx.putVector(h, &ls[i], at, cols, run)
+		tx.putVector(h, &ls[i], at, run.cols, run.events)
 	}
 }
 
@@ -457,69 +474,65 @@ func (tx *Tx) putVector(h *header, l *vector, at int, cols []values, run []uint3
 
 // require says whether events fit the block as it is laid out, and if not, what it must become. The
 // bounds of the vectors of a block that fits are widened in place.
-func (h *header) require(info *typeInfo, b *Batch, cols []values, run []uint32) (spec, bool) {
+func (h *header) require(info *typeInfo, run arrivals) (spec, bool) {
 	var buf [16]vector
-	vectors := append(buf[:0], h.vectorList()...)
-	fits := int(h.n)+len(run) <= int(h.cap) && !h.has(flagPacked)
-	for i := range vectors {
-		vectors[i].packed = 0
-		s := stats{nulls: true}
-		if j := slices.IndexFunc(cols, func(v values) bool { return v.slot == vectors[i].slot }); j >= 0 {
-			s = cols[j].stats(run)
-		}
-		if vectors[i].fit(info.props[vectors[i].slot].typ.Kind, s, false) {
-			fits = false
-		}
-		bits := vectors[i].width == widthBits || vectors[i].flags&vectorNulls != 0
-		if bits && h.n&63 != 0 && !h.has(flagOwnMem) {
-			fits = false // the word that the next bit goes to can be seen by readers
-		}
-	}
-	for j := range cols {
-		if h.vector(cols[j].slot) != nil {
-			continue
-		}
-		if s := cols[j].stats(run); s.some {
-			s.nulls = s.nulls || h.n > 0
-			l := vector{slot: cols[j].slot}
-			l.fit(cols[j].kind, s, true)
-			vectors = append(vectors, l)
-			fits = false
-		}
-	}
-	sp := spec{span: h.span, k: h.k, res: h.resw > 0, ids: h.has(flagIDs)}
-	if !sp.res && h.anyRest(b.Times, run) {
-		sp.res, fits = true, false
-	}
-	if !sp.ids && b.IDs != nil && anyID(b.IDs, run) {
-		sp.ids, fits = true, false
+	vectors, areWider := run.fitVectors(info, append(buf[:0], h.vectorList()...), h.n > 0)
+	need := int(h.n) + len(run.events)
+	sp := spec{span: h.span, k: h.k, cap: int(h.cap), res: h.resw > 0 || run.haveRest(h.k), ids: h.has(flagIDs) || run.haveIDs()}
+	fits := need <= sp.cap && !h.has(flagPacked) && !areWider && sp.res == (h.resw > 0) && sp.ids == h.has(flagIDs)
+	if fits && h.n&63 != 0 && !h.has(flagOwnMem) { // the word that the next bit goes to can be seen by readers
+		fits = !slices.ContainsFunc(vectors, func(l vector) bool { return l.width == widthBits || l.flags&vectorNulls != 0 })
 	}
 	if fits {
 		copy(h.vectorList(), vectors)
 		return sp, true
 	}
-	slices.SortFunc(vectors, func(a, b vector) int { return int(a.slot) - int(b.slot) })
 	sp.vectors = slices.Clone(vectors)
-	sp.cap = int(h.cap)
-	if need := int(h.n) + len(run); need > sp.cap {
+	if need > sp.cap {
 		sp.cap = grownCap(sp.cap, need)
 	}
 	return sp, false
 }
 
-func anyID(ids []uint64, run []uint32) bool {
-	for _, e := range run {
-		if ids[e] != 0 {
-			return true
+// fitVectors widens and extends the vectors of a block so that they hold the events too, unpacked, and says whether that changes
+// their layout. hasEvents is false for an empty block.
+func (a arrivals) fitVectors(info *typeInfo, vectors []vector, hasEvents bool) (_ []vector, areWider bool) {
+	for i := range vectors {
+		vectors[i].packed = 0
+		s := stats{nulls: true}
+		if j := slices.IndexFunc(a.cols, func(v values) bool { return v.slot == vectors[i].slot }); j >= 0 {
+			s = a.cols[j].stats(a.events)
+		}
+		areWider = vectors[i].fit(info.props[vectors[i].slot].typ.Kind, s, false) || areWider
+	}
+	had := len(vectors)
+	for j := range a.cols {
+		col := &a.cols[j]
+		if slices.ContainsFunc(vectors[:had], func(l vector) bool { return l.slot == col.slot }) {
+			continue
+		}
+		if s := col.stats(a.events); s.some {
+			s.nulls = s.nulls || hasEvents
+			l := vector{slot: col.slot}
+			l.fit(col.kind, s, true)
+			vectors = append(vectors, l)
 		}
 	}
-	return false
+	if len(vectors) > had {
+		slices.SortFunc(vectors, func(a, b vector) int { return int(a.slot) - int(b.slot) })
+	}
+	return vectors, areWider || len(vectors) > had
 }
 
-func (h *header) anyRest(times []int64, run []uint32) bool {
-	unit := h.unit()
-	for _, e := range run {
-		if times[e]%unit != 0 { // spans start at whole units
+func (a arrivals) haveIDs() bool {
+	return a.batch.IDs != nil && slices.ContainsFunc(a.events, func(e uint32) bool { return a.batch.IDs[e] != 0 })
+}
+
+// haveRest says whether some time is no whole number of the units of a block of 2^k seconds. Spans start at whole units.
+func (a arrivals) haveRest(k uint8) bool {
+	mask := uint64(1)<<(k-minK) - 1
+	for _, e := range a.events {
+		if ms := uint64(a.batch.Times[e]); ms%1000 != 0 || ms/1000&mask != 0 {
 			return true
 		}
 	}
@@ -539,7 +552,7 @@ func (h *header) putTimes(at int, b *Batch, run []uint32) {
 		ms := b.Times[e]
 		lo, hi = min(lo, ms), max(hi, ms)
 		rows[i] = uint16(b.Rows[e])
-		ts[i] = uint16((ms - start) / 1000 >> shift)
+		ts[i] = uint16(uint64(ms-start) / 1000 >> (shift & 63))
 	}
 	h.min, h.max = lo, hi
 	switch h.resw {

@@ -116,6 +116,11 @@ func (g *header) takeTimes(at int, times []int64, sel []uint32) {
 
 // combine lays out a block of some span that holds the events of sources; there must be one at least.
 func (tx *Tx) combine(d *draft, span uint32, k uint8, srcs ...source) *header {
+	return tx.build(d, tx.specOf(d, span, k, srcs), srcs)
+}
+
+// specOf returns the shape that the events of sources need in a block of some span.
+func (tx *Tx) specOf(d *draft, span uint32, k uint8, srcs []source) spec {
 	sp := spec{span: span, k: k}
 	unit := int64(1000) << (k - minK)
 	for _, s := range srcs {
@@ -131,6 +136,11 @@ func (tx *Tx) combine(d *draft, span uint32, k uint8, srcs ...source) *header {
 			}
 		}
 	}
+	return sp
+}
+
+// build lays out a block, and copies the events of sources into it.
+func (tx *Tx) build(d *draft, sp spec, srcs []source) *header {
 	g := tx.newHeader(d.info, sp)
 	tx.pending = append(tx.pending, g)
 	for _, s := range srcs {
@@ -177,67 +187,4 @@ func (h *header) addVectors(info *typeInfo, vectors []vector) []vector {
 		vectors[i].fit(info.props[l.slot].typ.Kind, s, false)
 	}
 	return vectors
-}
-
-// isFull says whether a block of 2^k seconds with n events must be split. The events are some of those of h.
-func (h *header) isFull(k uint8, n int) bool {
-	// Whole seconds need no residuals once a block counts in seconds, so such events go there as soon as they can.
-	inSeconds := h.min%1000 == 0 && h.max%1000 == 0
-	if k <= maxKShort && !inSeconds && !h.info.object {
-		return k > minK && n >= splitShortAt
-	}
-	return k > minK && n >= splitAt
-}
-
-// split halves block i until none of its parts is full. Only the last parts are laid out, so each event is copied once.
-func (tx *Tx) split(d *draft, i int) {
-	h := d.blocks[i].h
-	if !h.isFull(h.k, int(h.n)) || h.has(flagMerged) && h.n < splitMergedAt {
-		return
-	}
-	scr := tx.s.scr
-	scr.halved = append(scr.halved[:0], scr.all(int(h.n))...)
-	parts := scr.halve(nil, h, h.times(&scr.times), blockPart{h.span, h.k, scr.halved})
-
-	tx.s.index.drop(indexKey{d.key, h.span})
-	blocks := make([]*header, len(parts))
-	for j, part := range parts {
-		blocks[j] = tx.combine(d, part.span, part.k, source{h, part.events})
-	}
-	tx.replace(d, i, blocks[0])
-	for j := 1; j < len(blocks); j++ {
-		d.insert(i+j, blocks[j])
-	}
-}
-
-// blockPart is the events of a block that lie in an aligned span, in their order.
-type blockPart struct {
-	span   uint32
-	k      uint8
-	events []uint32
-}
-
-// halve appends the parts that split makes of one of h, in the order of their spans. It reorders the part's events.
-func (s *scratch) halve(dst []blockPart, h *header, times []int64, p blockPart) []blockPart {
-	if len(p.events) == 0 {
-		return dst
-	}
-	if !h.isFull(p.k, len(p.events)) {
-		return append(dst, p)
-	}
-	k := p.k - 1
-	second := p.span + 1<<(k-minK)
-	middle := int64(second) << minK * 1000
-	early, late := p.events[:0], s.late[:0]
-	for _, e := range p.events {
-		if times[e] < middle {
-			early = append(early, e)
-		} else {
-			late = append(late, e)
-		}
-	}
-	s.late = late
-	copy(p.events[len(early):], late)
-	dst = s.halve(dst, h, times, blockPart{p.span, k, early})
-	return s.halve(dst, h, times, blockPart{second, k, p.events[len(early):]})
 }
