@@ -125,9 +125,10 @@ func haveManyTexts(list []*Batch, p *propInfo) bool {
 		if at < 0 || b.Props[at].Check(len(b.Rows)) != nil {
 			continue
 		}
-		for i := 0; i < len(b.Rows) && len(seen) <= maxOwnTexts; i++ {
-			if b.Props[at].Op(i) == change.OpSet {
-				seen[xxh3.Hash(b.Props[at].Text(i))] = struct{}{}
+		texts := &b.Props[at].Texts // of a column with codes, each is there once
+		for i := 0; i < texts.Len() && len(seen) <= maxOwnTexts; i++ {
+			if text := texts.At(i); len(text) > 0 {
+				seen[xxh3.Hash(text)] = struct{}{}
 			}
 		}
 	}

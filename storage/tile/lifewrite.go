@@ -262,6 +262,9 @@ func (l *Life) splice(sums *rowSums, keep func(from, to int), put func(row uint1
 
 // firstFrom returns the number of ascending rows that are before row. It looks near the front first.
 func firstFrom(rows []uint16, row uint16) int {
+	if len(rows) == 0 || rows[0] >= row {
+		return 0
+	}
 	step := 1
 	for step < len(rows) && rows[step] < row {
 		step *= 2
