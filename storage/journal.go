@@ -167,13 +167,17 @@ func (s *Shard) journal(c int) *journal {
 // touchEvents notes that the commit at hand changes events of a type of these rows.
 func (s *Shard) touchEvents(event schema.EventID, rows []uint32) {
 	m := s.marksOf(event)
-	c := -1
+	c, isOverrun := -1, false
 	for _, row := range rows {
 		if int(row>>16) != c {
 			c = int(row >> 16)
 			m.at = mark(m.at, c, s.commit)
+			j := s.journal(c)
+			isOverrun = j.lost == s.commit && j.stamps == nil // the commit has touched more rows than the journal holds
 		}
-		s.touch(row)
+		if !isOverrun {
+			s.touch(row)
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"math/bits"
 	"slices"
 	"sync"
 
@@ -340,8 +341,13 @@ func (r *resolver) flush() error {
 	s := r.p.s
 	var rows [together]uint32
 	indexed := s.index.lookupAll(&s.View, r.keys[:r.nKeys], &rows)
+	areAllKnown := bits.OnesCount64(indexed) == r.nKeys && len(r.p.gone) == 0
 	k := 0
 	for _, run := range r.runs[:r.nRuns] {
+		if areAllKnown {
+			k += copy(run.of.rows[run.from:][:run.n], rows[k:])
+			continue
+		}
 		first := len(s.created) - len(run.of.created)
 		for i := range run.n {
 			if err := r.p.target(run.of, run.from+i, &r.keys[k], rows[k], indexed>>k&1 != 0); err != nil {
