@@ -41,7 +41,7 @@ func (k *Keeper) Copy(b *Batch) *Batch {
 
 // keep copies an array. nil stays nil, and an empty one stays empty.
 func keep[T ~uint8 | uint32 | uint64 | int64 | int | float64](k *Keeper, from []T) []T {
-	const leastRoom, mostRoom, word = 64 << 10, 16 << 20, 8
+	const leastRoom, mostRoom, word = 64 << 10, 2 << 20, 8
 	if len(from) == 0 {
 		return slices.Clone(from)
 	}

@@ -6,3 +6,5 @@ package slab
 func askHuge([]byte) {}
 
 func refuseHuge([]byte) {}
+
+func populate([]byte) {}

@@ -118,13 +118,13 @@ func checkSize(size int) {
 	}
 }
 
-// OnHeap returns zeroed bytes of the Go heap, for a caller who fills them at once. Large ones ask for huge pages, because a fault for each
-// small page takes longer than copying it.
+// OnHeap returns zeroed bytes of the Go heap, for a caller who fills them at once. The pages of large ones are fetched together, because
+// a fault for each takes longer than copying it.
 func OnHeap(size int) []byte {
-	const hugePage = 2 << 20
+	const large = 256 << 10
 	mem := make([]byte, size)
-	if size >= 2*hugePage {
-		askHuge(mem)
+	if size >= large {
+		populate(mem)
 	}
 	return mem
 }
