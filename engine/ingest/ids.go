@@ -32,7 +32,7 @@ func (t *mappedBatch) normaliseIDs() {
 	if t.m.joinsIntegers {
 		t.settlePaddedKeys()
 	}
-	if t.ids == nil || t.m.plan.ByText || !t.needsNormalising() {
+	if t.ids == nil || t.m.plan.ByText || !tabular.MayMendSome(&t.ids.Texts) {
 		return
 	}
 	var plain change.Strings
@@ -152,15 +152,6 @@ func (t *mappedBatch) integerKey(row int, cell []byte) []byte {
 	}
 	t.mended[integerKeys].add(cell)
 	return number.Append(nil)
-}
-
-func (t *mappedBatch) needsNormalising() bool {
-	for i := range t.b.Rows {
-		if tabular.MayMend(t.ids.Text(i)) {
-			return true
-		}
-	}
-	return false
 }
 
 // checkUnrounded rejects rows in which a source column of an id holds a number that a spreadsheet has rounded.

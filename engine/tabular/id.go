@@ -2,12 +2,14 @@ package tabular
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"regexp"
 	"unicode"
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/engine/scalar"
+	"github.com/musterdb/muster/storage/change"
 )
 
 // Mend records how a text was normalised to an id.
@@ -86,7 +88,26 @@ func isBlank(r rune) bool {
 	return unicode.IsSpace(r) || r == '\u200b' || r == '\u2060' || r == '\ufeff'
 }
 
+// MayMendSome says whether MayMend holds for one of some texts.
+func MayMendSome(texts *change.Strings) bool {
+	if leadingDigits(texts.Bytes) == len(texts.Bytes) {
+		return false
+	}
+	for i := range texts.Len() {
+		if MayMend(texts.At(i)) {
+			return true
+		}
+	}
+	return false
+}
+
 func leadingDigits(text []byte) (n int) {
+	const zeros, sixes, highs = 0x3030303030303030, 0x0606060606060606, 0xf0f0f0f0f0f0f0f0
+	for ; n+8 <= len(text); n += 8 {
+		if eight := binary.LittleEndian.Uint64(text[n:]); eight&highs != zeros || (eight+sixes)&highs != zeros {
+			break
+		}
+	}
 	for n < len(text) && text[n]-'0' <= 9 {
 		n++
 	}

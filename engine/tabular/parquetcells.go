@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"unicode/utf8"
 
+	"github.com/apache/arrow/go/v17/arrow"
 	"github.com/apache/arrow/go/v17/parquet"
 	"github.com/apache/arrow/go/v17/parquet/file"
 	pq "github.com/apache/arrow/go/v17/parquet/schema"
 
 	"github.com/musterdb/muster/engine/tabular/guard"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -332,4 +334,31 @@ func whole[T int32 | int64](to func(int64) (cell int64, reason string)) cellWrit
 		return true
 	}
 	return cellWriter[T]{one, all}
+}
+
+// instantsIn returns cellWriter.all for times in a unit.
+func instantsIn(unit arrow.TimeUnit) func(*Column, int, []int64) bool {
+	return func(c *Column, row int, vals []int64) bool {
+		first, last := kernel.Bounds(vals)
+		_, tooEarly := timeCell(first, unit)
+		_, tooLate := timeCell(last, unit)
+		if tooEarly != "" || tooLate != "" || first < 0 { // dividing would round those before 1970 up
+			return false
+		}
+		c.Ints = append(c.Ints, vals...)
+		c.markAll(row, len(vals))
+		cells := c.Ints[len(c.Ints)-len(vals):]
+		switch unit {
+		case arrow.Microsecond:
+			for i, v := range cells {
+				cells[i] = int64(uint64(v) / 1e3)
+			}
+		case arrow.Nanosecond:
+			for i, v := range cells {
+				cells[i] = int64(uint64(v) / 1e6)
+			}
+		default: // Parquet has no seconds
+		}
+		return true
+	}
 }

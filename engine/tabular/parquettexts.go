@@ -27,6 +27,8 @@ type textPages struct {
 	named  []uint32          // the places whose names are not 0
 	empty  uint32            // likewise the name of the text that stands for null
 
+	isVaried bool // see keepsCodes
+
 	left     int // levels of the page that are not decoded
 	rep, def runs
 	codes    runs
@@ -223,7 +225,7 @@ func (s *textPages) add(c *Column) (reason string, err error) {
 	if s.faults != nil && s.faults[code] != "" {
 		return s.faults[code], nil
 	}
-	if len(c.Codes) == c.Texts.Len() && c.Dict.Len() <= BatchRows/2 { // else the batch has no use for codes
+	if s.keepsCodes(c) {
 		c.Codes = append(c.Codes, s.name(c, code)-1)
 	}
 	c.Texts.Append(s.dict.At(int(code)))
@@ -382,7 +384,7 @@ func (s *textPages) copyTexts(c *Column, n int) {
 	}
 	vals := s.vals[s.val : s.val+n]
 	s.val += n
-	if len(c.Codes) == c.Texts.Len() && c.Dict.Len() <= BatchRows/2 { // else the batch has no use for codes
+	if s.keepsCodes(c) {
 		for _, code := range vals {
 			name := s.names[code]
 			if name == 0 {
@@ -391,27 +393,13 @@ func (s *textPages) copyTexts(c *Column, n int) {
 			c.Codes = append(c.Codes, name-1)
 		}
 	}
-	if len(c.Texts.Off) == 0 {
-		c.Texts.Off = append(c.Texts.Off, 0)
-	}
-	bytes, ends := c.Texts.Bytes, c.Texts.Off
-	for _, code := range vals {
-		from, to := s.dict.Off[code], s.dict.Off[code+1]
-		bytes = appendShort(bytes, s.dict.Bytes, int(from), int(to))
-		ends = append(ends, uint32(len(bytes)))
-	}
-	c.Texts.Bytes, c.Texts.Off = bytes, ends
+	c.Texts.AppendSome(&s.dict, vals)
 }
 
-// appendShort appends text[from:to]. It copies short ones in one piece, whatever their length.
-func appendShort(dst, text []byte, from, to int) []byte {
-	const short = 16
-	n := len(dst)
-	if to-from <= short && cap(dst)-n >= short && len(text)-from >= short {
-		*(*[short]byte)(dst[n : n+short]) = [short]byte(text[from:])
-		return dst[:n+to-from]
-	}
-	return append(dst, text[from:to]...)
+// keepsCodes says whether the batch still has a use for codes. A chunk whose texts have been too varied once gets none any more.
+func (s *textPages) keepsCodes(c *Column) bool {
+	s.isVaried = s.isVaried || c.Dict.Len() > BatchRows/2
+	return !s.isVaried && len(c.Codes) == c.Texts.Len()
 }
 
 // missing adds a null cell to a column of texts.

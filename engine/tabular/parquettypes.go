@@ -80,6 +80,10 @@ func (c *parquetColumn) describeInt(logical pq.LogicalType, width int) {
 		c.col.Type.Kind, c.col.Local = schema.KindTimestamp, !t.IsAdjustedToUTC()
 		unit := unitOf(t.TimeUnit())
 		to = func(v int64) (int64, string) { return timeCell(v, unit) }
+		if width == 64 {
+			openAs(c, cellWriter[int64]{whole[int64](to).one, instantsIn(unit)})
+			return
+		}
 	case *pq.TimeLogicalType:
 		c.col.Type.Kind = schema.KindText
 		openClock(c, unitOf(t.TimeUnit()), width)

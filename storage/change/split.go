@@ -350,24 +350,47 @@ func pickSlice[T Op | int64 | uint64 | float64](m *Memory, of []T, rows []uint32
 }
 
 func pickStrings(m *Memory, of *Strings, rows []uint32) Strings {
-	total := 0
-	for _, r := range rows {
-		total += int(of.Off[r+1] - of.Off[r])
-	}
+	total := of.sizeOf(rows)
 	off, bytes := room[uint32](m, len(rows)+1), room[byte](m, total+short)
 	off[0] = 0
-	at := 0
-	for i, r := range rows {
-		from, to := int(of.Off[r]), int(of.Off[r+1])
-		if to-from <= short && from+short <= len(of.Bytes) { // what is too much is written over, or cut off
-			*(*[short]byte)(bytes[at:]) = *(*[short]byte)(of.Bytes[from:])
+	of.copySome(bytes, 0, off[1:], rows)
+	return Strings{Off: off, Bytes: bytes[:total:total]}
+}
+
+// AppendSome adds the texts that have some numbers in another list.
+func (s *Strings) AppendSome(from *Strings, numbers []uint32) {
+	if len(s.Off) == 0 {
+		s.Off = append(s.Off, 0)
+	}
+	at, had, size := len(s.Bytes), len(s.Off), from.sizeOf(numbers)
+	s.Bytes = slices.Grow(s.Bytes, size+short)[:at+size]
+	s.Off = slices.Grow(s.Off, len(numbers))[:had+len(numbers)]
+	from.copySome(s.Bytes[:at+size+short], at, s.Off[had:], numbers)
+}
+
+func (s *Strings) sizeOf(numbers []uint32) (bytes int) {
+	off := s.Off
+	for _, i := range numbers {
+		bytes += int(off[i+1] - off[i])
+	}
+	return bytes
+}
+
+// copySome writes some texts to dst from a place on, and where each of them ends. dst must have short bytes to spare.
+func (s *Strings) copySome(dst []byte, at int, ends, numbers []uint32) {
+	off, src := s.Off, s.Bytes
+	ends = ends[:len(numbers)]
+	for k, i := range numbers {
+		from, to := int(off[i]), int(off[i+1])
+		if to-from <= short && from+short <= len(src) { // what is too much is written over, or cut off
+			text := *(*[short]byte)(src[from : from+short])
+			*(*[short]byte)(dst[at : at+short]) = text
 		} else {
-			copy(bytes[at:], of.Bytes[from:to])
+			copy(dst[at:], src[from:to])
 		}
 		at += to - from
-		off[i+1] = uint32(at)
+		ends[k] = uint32(at)
 	}
-	return Strings{Off: off, Bytes: bytes[:total:total]}
 }
 
 // short is up to how many bytes a text is copied as that many, which takes one instruction and no call.
