@@ -268,18 +268,6 @@ func checkDrop(_ *execution, stmt *ast.Drop, sch *schema.Schema, _ bind.Options)
 	return err
 }
 
-func checkRename(_ *execution, stmt *ast.Rename, sch *schema.Schema, _ bind.Options) (err error) {
-	switch stmt.Kind {
-	case ast.KindSegment, ast.KindWaterfall:
-		_, err = write.RenameSegment(stmt, sch)
-	case ast.KindLookup, ast.KindList:
-		_, err = write.RenameTable(stmt, sch)
-	default:
-		_, err = write.Rename(stmt, sch)
-	}
-	return err
-}
-
 // lint returns the warnings of a statement. They are cached with its syntax tree, for one schema at a time.
 func (x *execution) lint(t *parsed) (found lint.Found) {
 	sch, exists := x.node.FindSchema(x.req.Base)

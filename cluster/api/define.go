@@ -131,7 +131,7 @@ func (x *execution) alterEvent(ctx context.Context, stmt *ast.AlterEvent) error 
 func checkAlterEvent(x *execution, stmt *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (err error) {
 	switch {
 	case stmt.Retype != nil:
-		_, err = write.RetypeProperty(stmt, sch, opt)
+		err = checksRetype(write.RetypeProperty)(x, stmt, sch, opt)
 	case stmt.Keep != nil:
 		_, err = schemaWithKeep(x.node.Catalog(), stmt, sch, opt)
 	default:
@@ -153,18 +153,6 @@ func (x *execution) drop(ctx context.Context, stmt *ast.Drop) error {
 		return withBase((*execution).dropTable)(x, ctx, stmt)
 	}
 	return editSchema(ctx, x, stmt, write.Drop, droppedMessage(stmt))
-}
-
-func (x *execution) rename(ctx context.Context, stmt *ast.Rename) error {
-	switch stmt.Kind {
-	case ast.KindBase:
-		return x.renameBase(ctx, stmt)
-	case ast.KindSegment, ast.KindWaterfall:
-		return x.renameSegment(ctx, stmt)
-	case ast.KindLookup, ast.KindList:
-		return withBase((*execution).renameTable)(x, ctx, stmt)
-	}
-	return editSchema(ctx, x, stmt, write.Rename, renamedMessage(stmt))
 }
 
 // confirm returns err, or if that is nil answers with a message.
@@ -193,10 +181,6 @@ func (x *execution) renameBase(ctx context.Context, stmt *ast.Rename) error {
 
 func droppedMessage(stmt *ast.Drop) string {
 	return kindName(stmt.Kind) + " " + stmt.Name.Name + " dropped"
-}
-
-func renamedMessage(stmt *ast.Rename) string {
-	return kindName(stmt.Kind) + " " + stmt.Name.Name + " is called " + stmt.To.Name + " now"
 }
 
 func kindName(k ast.ObjectKind) string {

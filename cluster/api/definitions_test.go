@@ -113,7 +113,7 @@ var noDefinitions = strings.Fields(`
 	Attribute.ID Attribute.Form Property.ID Property.Form Column.Form EventType.ID EventType.IDProp EventType.IDAdded EventType.TimeForm
 	EventFeed.Since Table.ID Table.Building Table.Created
 	Segment.ID Segment.Attr Segment.Building Segment.Created Segment.LiveSince Segment.Author Segment.Type
-	Segment.Attrs Segment.Events Segment.Props Segment.Uses Segment.Tables
+	Segment.Attrs Segment.Events Segment.Props Segment.Uses Segment.Tables Segment.Rewrites Trigger.Rewrites SourceDefinition.Rewrites SourceDefinition.MappedAs
 
 	Trigger.ID Trigger.Base Trigger.Revision Trigger.Rewound Trigger.Erasures Trigger.Reason Trigger.Position Trigger.Outbox Trigger.Parked
 	Trigger.Resend Trigger.Delivered Trigger.Skipped Trigger.Dropped Trigger.Guarding Trigger.Skip Trigger.SkipEnds Trigger.OldSecrets

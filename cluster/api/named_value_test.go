@@ -90,13 +90,13 @@ func TestWhatANamedValueReadsStays(t *testing.T) {
 	s.run("CREATE SEGMENT odd AS n IN (1, 3)", "CREATE ATTRIBUTE copy AS firm", "CREATE ATTRIBUTE late AS best_hour > 12", "CREATE SEGMENT owls AS late AND copy = 'g'",
 		"CREATE ATTRIBUTE mixed AS IN SEGMENT odd AND DID buy[amount > 1] AND email IN LIST codes AND company['f'].plan = 'gold'")
 	for _, change := range []string{
-		"DROP ATTRIBUTE email", "RENAME ATTRIBUTE email TO e", "DROP EVENT buy", "RENAME EVENT buy TO b", "ALTER EVENT buy DROP amount", "ALTER EVENT buy amount TYPE TEXT",
-		"DROP SEGMENT odd", "RENAME SEGMENT odd TO o", "DROP LIST codes", "DROP LOOKUP company", "RENAME LOOKUP company TO c",
+		"DROP ATTRIBUTE email", "DROP EVENT buy", "ALTER EVENT buy DROP amount", "ALTER EVENT buy amount TYPE TEXT",
+		"DROP SEGMENT odd", "DROP LIST codes", "DROP LOOKUP company",
 	} {
 		s.shows(change, "named value mixed")
 	}
-	s.shows("DROP ATTRIBUTE best_hour", "used by the named value late", "RENAME ATTRIBUTE late TO l", "used by the segment owls",
-		"ALTER ATTRIBUTE firm TYPE INT ON ERROR NULL", "the segment owls would not be valid", "CREATE OR REPLACE ATTRIBUTE best_hour AS 'noon'", "the segment owls uses best_hour",
+	s.shows("DROP ATTRIBUTE best_hour", "used by the named value late", "DROP ATTRIBUTE late", "used by the segment owls",
+		"ALTER ATTRIBUTE firm TYPE INT ON ERROR NULL", "the segment owls would have another meaning", "CREATE OR REPLACE ATTRIBUTE best_hour AS 'noon'", "the segment owls uses best_hour",
 		"CREATE OR REPLACE ATTRIBUTE best_hour AS CASE WHEN IN SEGMENT owls THEN 1 END", "best_hour → owls → late → best_hour",
 		"CREATE OR REPLACE SEGMENT odd AS mixed", "odd → mixed → odd", "CREATE OR REPLACE ATTRIBUTE copy AS copy", "would refer to itself")
 	s.run("CREATE ATTRIBUTE half AS n", "ALTER ATTRIBUTE n TYPE DECIMAL(1)", "RENAME ATTRIBUTE half TO whole", "DROP SEGMENT owls", "DROP ATTRIBUTE late")
@@ -168,7 +168,7 @@ func TestLiveSegmentsFollowNamedValues(t *testing.T) {
 	s.run("CREATE OR REPLACE ATTRIBUTE spent AS 2 WITH (triggers = false)")
 	r.has("a silent replacement", "+b/definition!")
 	s.run("CREATE OR REPLACE LIVE SEGMENT good AS n > 3")
-	s.shows("DROP ATTRIBUTE score", `used by the trigger "t"`, "RENAME ATTRIBUTE score TO s", `used by the trigger "t"`)
+	s.shows("DROP ATTRIBUTE score", `used by the trigger "t"`)
 }
 
 func TestALookupTakesAnyValue(t *testing.T) {

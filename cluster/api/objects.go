@@ -37,10 +37,6 @@ func (x *execution) dropTable(ctx context.Context, b objects.Base, stmt *ast.Dro
 	return x.confirm(x.objects.DropTable(ctx, b, stmt), "%s", droppedMessage(stmt))
 }
 
-func (x *execution) renameTable(ctx context.Context, b objects.Base, stmt *ast.Rename) error {
-	return x.confirm(x.objects.RenameTable(ctx, b, stmt), "%s", renamedMessage(stmt))
-}
-
 // upsertObject runs UPSERT OBJECT.
 func (x *execution) upsertObject(ctx context.Context, b objects.Base, stmt *ast.UpsertObject) error {
 	widening := widening{target: stmt.Object.Name, set: stmt.Set}
@@ -84,7 +80,7 @@ func (x *execution) upsertLookup(ctx context.Context, b objects.Base, stmt *ast.
 		if failed != nil {
 			return failed
 		}
-		if t, ok := sch.Table(widening.target, false); !ok || !t.Inferred {
+		if t, ok := sch.Table(widening.target, false); !ok || !t.HasInferred() {
 			break
 		}
 		widened, failed := widening.widen(ctx, x, sch, func(a ast.Assign) error {

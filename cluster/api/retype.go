@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/api/internal/follow"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
@@ -17,17 +18,18 @@ import (
 )
 
 // retype runs ALTER … TYPE of the attribute or property n. begin returns a schema in which the conversion is begun.
-func retype[S ast.Stmt](ctx context.Context, x *execution, stmt S, n ast.Ident, begin func(S, *schema.Schema, bind.Options) (*schema.Schema, error)) error {
+func retype[S ast.Stmt](ctx context.Context, x *execution, stmt S, n ast.Ident, begin func(S, *schema.Schema) (*schema.Schema, error)) error {
 	sch, err := x.schema()
 	if err != nil {
 		return err
 	}
-	sch, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
+	sch, followers, err := x.redefine(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, *follow.Renaming, error) {
 		// The error about values that do not fit quotes them, so the mask is checked under exactly the schema that is converted.
 		if err := x.policy(now).Mask.CheckStatement(stmt); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		return begin(stmt, now, x.bindOptions(now))
+		next, err := begin(stmt, now)
+		return next, nil, err
 	})
 	var misfit *node.MisfitError
 	if errors.As(err, &misfit) {
@@ -36,7 +38,18 @@ func retype[S ast.Stmt](ctx context.Context, x *execution, stmt S, n ast.Ident, 
 	if err != nil {
 		return err
 	}
-	return x.to.Message(fmt.Sprintf("%s is %s now", phrase.Name(n.Name), typeNow(stmt, sch, n.Name)))
+	return x.to.Message(fmt.Sprintf("%s is %s now%s", phrase.Name(n.Name), typeNow(stmt, sch, n.Name), followers))
+}
+
+// checksRetype returns the check of ALTER … TYPE.
+func checksRetype[S ast.Stmt](begin func(S, *schema.Schema) (*schema.Schema, error)) func(*execution, S, *schema.Schema, bind.Options) error {
+	return func(x *execution, stmt S, sch *schema.Schema, _ bind.Options) error {
+		next, err := begin(stmt, sch)
+		if err != nil {
+			return err
+		}
+		return x.checkFollowers(sch, next, nil)
+	}
 }
 
 func typeNow(stmt ast.Stmt, sch *schema.Schema, name string) schema.Type {

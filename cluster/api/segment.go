@@ -503,19 +503,3 @@ func (x *execution) dropSegment(ctx context.Context, stmt *ast.Drop) error {
 	})
 	return x.confirm(err, "%s", droppedMessage(stmt))
 }
-
-// renameSegment runs RENAME SEGMENT.
-func (x *execution) renameSegment(ctx context.Context, stmt *ast.Rename) error {
-	sch, err := x.schema()
-	if err != nil {
-		return err
-	}
-	_, err = x.node.ChangeSchema(ctx, sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
-		seg, err := write.RenameSegment(stmt, now)
-		if err != nil {
-			return nil, err
-		}
-		return withSegment(now, seg), nil
-	})
-	return x.confirm(err, "%s", renamedMessage(stmt))
-}

@@ -165,6 +165,8 @@ type Request struct {
 	DialectIsFixed bool
 	// Interactive says that the caller is a shell or a console that carries out SET muster.dialect itself, although DialectIsFixed.
 	Interactive bool
+	// OmitsNamedValues has SELECT * FROM contacts return only the stored attributes.
+	OmitsNamedValues bool
 }
 
 // Stats describe a statement that has ended.

@@ -25,6 +25,7 @@ func (x *execution) bindOptions(sch *schema.Schema) bind.Options {
 	x.clock = x.node.Clock(sch)
 	opt := bind.Options{Clock: x.clock, Params: x.req.Params, Tables: x.node.Tables(sch), Budget: budgetOf(x.planning)}
 	opt.ReadCell = tabular.ReadCell
+	opt.OmitsNamedValues = x.req.OmitsNamedValues
 	opt.ArrayTexts = x.req.Dialect == ast.PostgreSQL
 	if x.tree != nil {
 		opt.Dialect = x.tree.dialect

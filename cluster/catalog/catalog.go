@@ -86,7 +86,7 @@ var ops = slices.Concat([]Op{
 	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpAdvanceTrigger,
 	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret, OpSetStalls, OpChangeStore,
 	OpChangeSuppressions, OpDropVersions, OpAddIdentities, OpNoteMergeCopies, OpChangeCampaign, OpNoteErasure, OpKeepProtection,
-	OpChangeRecord,
+	OpChangeRecord, OpRewrite,
 }, sourceOps, restoreOps)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -138,6 +138,8 @@ type Command struct {
 	Erasure *ErasureChange `json:"erasure,omitempty"`
 	// Restore is for the restoreOps.
 	Restore *RestoreChange `json:"restore,omitempty"`
+	// Rewrite is for OpRewrite, beside the Schema of OpSetSchema.
+	Rewrite *Rewrite `json:"rewrite,omitempty"`
 	// Tenant is for OpCreateBase.
 	Tenant TenantID `json:"tenant,omitempty"`
 	// Protection is for OpKeepProtection.
@@ -386,6 +388,8 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return c.renameBase(in)
 	case OpSetSchema:
 		return c.setSchema(in)
+	case OpRewrite:
+		return c.rewrite(index, in)
 	case OpExtend:
 		return c.extendSchema(in)
 	case OpBeginMerge, OpExtendMerge, OpEndMerge, OpNoteMergeCopies:
@@ -544,16 +548,25 @@ func (c *Catalog) renameBase(in *Command) (Result, error) {
 	return Result{Schema: renamed}, nil
 }
 
-func (c *Catalog) setSchema(in *Command) (Result, error) {
+// schemaBefore returns the schema that the one of a command is to replace.
+func (c *Catalog) schemaBefore(in *Command) (*schema.Schema, error) {
 	if in.Schema == nil {
-		return Result{}, diag.New(diag.Internal, diag.Span{}, "a schema change needs a schema")
+		return nil, diag.New(diag.Internal, diag.Span{}, "a schema change needs a schema")
 	}
 	now := c.st.Bases[in.Schema.Name]
 	if now == nil || now.Base != in.Schema.Base {
-		return Result{}, c.noBase(in.Schema.Name)
+		return nil, c.noBase(in.Schema.Name)
 	}
 	if in.Schema.Version != now.Version+1 {
-		return Result{}, ErrStale
+		return nil, ErrStale
+	}
+	return now, nil
+}
+
+func (c *Catalog) setSchema(in *Command) (Result, error) {
+	now, err := c.schemaBefore(in)
+	if err != nil {
+		return Result{}, err
 	}
 	if err := keepSegments(now, in.Schema); err != nil {
 		return Result{}, err

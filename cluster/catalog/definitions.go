@@ -21,6 +21,10 @@ type Definitions struct {
 func (c *Catalog) Definitions(base schema.BaseID) (Definitions, bool) {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
+	return c.definitions(base)
+}
+
+func (c *Catalog) definitions(base schema.BaseID) (Definitions, bool) {
 	sch := c.baseByID(base)
 	return Definitions{
 		Schema:    sch,

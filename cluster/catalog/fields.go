@@ -10,7 +10,7 @@ import (
 // SelectList is the fields of a trigger of which some are more than an attribute.
 type SelectList struct {
 	Text string `json:"text"` // canonical
-	// The rest is what Text names, which cannot be dropped or renamed under it. It goes by names, which a change of type keeps.
+	// The rest is what Text names, which cannot be dropped under it. It goes by names, which a change of type keeps.
 	Attrs    []string    `json:"attrs,omitempty"`  // and named values
 	Events   []string    `json:"events,omitempty"` // and objects
 	Props    [][2]string `json:"props,omitempty"`  // an event and its property

@@ -25,7 +25,11 @@ func meaningsReadBy(channel *schema.Segment, sch *schema.Schema) (meanings []sch
 			continue
 		}
 		seen[d.ID] = true
-		meanings = append(meanings, meaningOf(d))
+		meaning := meaningOf(d)
+		if d.Rewrites > 0 { // a backup may have it in its earlier words
+			meaning.ID, meaning.Created, meaning.Rewrites = d.ID, d.Created, d.Rewrites
+		}
+		meanings = append(meanings, meaning)
 		if !d.Static() {
 			queue = append(queue, d.Uses...)
 		}
@@ -37,7 +41,7 @@ func meaningsReadBy(channel *schema.Segment, sch *schema.Schema) (meanings []sch
 func (p *Protection) ReadsMissingFrom(sch *schema.Schema) []schema.Segment {
 	return slices.DeleteFunc(slices.Clone(p.Reads), func(read schema.Segment) bool {
 		for d := range sch.Definitions() {
-			if d.Name == read.Name && !d.Building && reflect.DeepEqual(meaningOf(d), read) {
+			if read.IsRewriteOf(d) || d.Name == read.Name && !d.Building && reflect.DeepEqual(meaningOf(d), meaningOf(&read)) {
 				return true
 			}
 		}

@@ -229,11 +229,7 @@ func missing(seg *schema.Segment, what string) error {
 // hold, and refuses it if one of them would lose its meaning: what a condition names is neither dropped nor
 // renamed under it. What got another type is known under another id.
 func keepSegments(now, next *schema.Schema) error {
-	next.Segments, next.NextSegment = now.Segments, now.NextSegment
-	next.Values = now.Values
-	next.Channels = now.Channels
-	next.Originals = now.Originals
-	next.NextAttr = max(next.NextAttr, now.NextAttr)
+	inheritDefinitions(now, next)
 	var ids newIDs
 	if now.Converting() {
 		ids = newIDsOf(next)
@@ -254,6 +250,15 @@ func keepSegments(now, next *schema.Schema) error {
 		}
 	}
 	return nil
+}
+
+// inheritDefinitions gives the schema of a command what that leaves out. The two schemas share it.
+func inheritDefinitions(now, next *schema.Schema) {
+	next.Segments, next.NextSegment = now.Segments, now.NextSegment
+	next.Values = now.Values
+	next.Channels = now.Channels
+	next.Originals = now.Originals
+	next.NextAttr = max(next.NextAttr, now.NextAttr)
 }
 
 // newIDs are the ids that attributes and properties got with another type, by those they had. Ids of properties are

@@ -63,6 +63,9 @@ type SourceDefinition struct {
 	Options map[string]string   `json:"options,omitempty"`
 	Lists   map[string][]string `json:"lists,omitempty"`
 	Secrets map[string]string   `json:"secrets,omitempty"`
+	// Rewrites counts the renames that it has followed, and MappedAs is what source.HowMapped returned before the first.
+	Rewrites uint64 `json:"rewrites,omitempty"`
+	MappedAs string `json:"mapped_as,omitempty"`
 }
 
 // OptionAddress is the option of a tracking source that names the attribute with the address.

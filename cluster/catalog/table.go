@@ -92,7 +92,7 @@ func (t Tables) Lookup(id schema.TableID) plan.LookupRows {
 // asInSchema returns the rows of a table in the types of t's schema, which may be a draft, or from just before a look-up has widened.
 func (t Tables) asInSchema(id schema.TableID, rows *tables.Table) *tables.Table {
 	i := tableAt(t.sch, id)
-	if i < 0 || !t.sch.Tables[i].Inferred || rows.HasTypes(t.sch.Tables[i].Columns) {
+	if i < 0 || t.sch.Tables[i].Refusals || rows.HasTypes(t.sch.Tables[i].Columns) {
 		return rows
 	}
 	converted, _ := rows.Converted(t.sch.Tables[i].Columns, zoneOf(t.sch), rows.Version())
@@ -148,7 +148,7 @@ func (c *Catalog) changeTable(index uint64, in *Command) (Result, error) {
 	return Result{Schema: c.replaceSchema(next)}, nil
 }
 
-// putTable stores a new table, whose id is the next to be given, or gives one that is there another name or wider columns.
+// putTable stores a new table, whose id is the next to be given, or gives one that is there another name or other columns.
 func putTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema.Table, index uint64) error {
 	if t == nil || t.Name == "" {
 		return diag.New(diag.Internal, diag.Span{}, "a look-up or a list needs a name")
@@ -161,8 +161,10 @@ func putTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema
 		return addTable(s, rows, t, index)
 	}
 	old := &s.Tables[i]
-	if old.Inferred && !slices.Equal(old.Columns, t.Columns) {
-		if rows[t.ID].HasTypes(t.Columns) { // only a form is new
+	// Only inferred look-ups were given other types or more columns before VersionOfSafeDefaults.
+	if !slices.Equal(old.Columns, t.Columns) {
+		old.Inferred = t.Inferred
+		if rows[t.ID].HasTypes(t.Columns) { // only a name, a form or a mark is new
 			old.Columns = t.Columns
 			return nil
 		}
@@ -174,11 +176,7 @@ func putTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema
 		rows[t.ID] = converted
 		return nil
 	}
-	if !slices.Equal(old.Columns, t.Columns) && slices.EqualFunc(old.Columns, t.Columns, differOnlyInForm) { // a load has left an answer
-		old.Columns = t.Columns
-		return nil
-	}
-	if old.Key != t.Key || !slices.Equal(old.Columns, t.Columns) || old.Building != t.Building {
+	if old.Key != t.Key || old.Building != t.Building {
 		return diag.New(diag.Internal, diag.Span{}, "the %s %q is changed in more than its name", tableKind(old), old.Name)
 	}
 	if err := unusedTable(s, old); err != nil {
@@ -188,11 +186,6 @@ func putTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema
 	inheritKeyKind(&renamed, old)
 	s.Tables[i] = renamed
 	return nil
-}
-
-func differOnlyInForm(a, b schema.Column) bool {
-	a.Form = b.Form
-	return a == b
 }
 
 func addTable(s *schema.Schema, rows map[schema.TableID]*tables.Table, t *schema.Table, index uint64) error {
@@ -300,7 +293,7 @@ func (c *Catalog) changeRows(index uint64, in *Command) (Result, error) {
 		return Result{}, ErrStale
 	case sch.Tables[i].Refusals:
 		apply = t.ApplyWords
-	case sch.Tables[i].Inferred && ch.Extended:
+	case sch.Tables[i].HasInferred() && ch.Extended:
 		if err := ch.Convert(sch.Tables[i].Columns, zoneOf(sch)); err != nil {
 			return Result{}, misfit(err)
 		}

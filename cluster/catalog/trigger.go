@@ -84,6 +84,9 @@ type Trigger struct {
 	// Replacements counts the changes of its definition, since versionOfChannels.
 	Replacements uint64 `json:"replacements,omitempty"`
 
+	// Rewrites counts the revisions by OpRewrite.
+	Rewrites uint64 `json:"rewrites,omitempty"`
+
 	// OwnGuards are Guards as they were written, if the trigger or a step is on a declared channel. SharesReceiver says that its receiver
 	// is its channel's, and OnlyStepsOnChannels that its own channel is not declared.
 	OwnGuards           *guardrules.Rules `json:"own_guards,omitempty"`

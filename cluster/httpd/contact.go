@@ -19,12 +19,14 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
+const namedValuesParam = "named_values"
+
 func init() {
 	const path = " /v1/bases/{base}/contacts/{id}"
 	attributes := map[string]any{}
 	register(
 		route{pattern: "GET" + path, name: "getContact", summary: "Return the attributes of a contact", handle: ofContact((*server).getContact),
-			statement: true, params: []string{"int64"}, answer: attributes},
+			statement: true, params: []string{"int64", namedValuesParam}, answer: attributes},
 		route{pattern: "PATCH" + path, name: "patchContact", summary: "Create a contact, or change its attributes", handle: ofContact((*server).patchContact),
 			params: []string{idempotencyHeader}, body: content{jsonMedia: attributes, "application/merge-patch+json": attributes}, answer: intake.Result{}},
 		route{pattern: "DELETE" + path, name: "deleteContact", summary: "Delete a contact with all that it has", handle: ofContact((*server).deleteContact),
@@ -55,7 +57,9 @@ func (s *server) askAbout(r *http.Request, id, statement string, to *rowSink) (a
 // askWith runs a statement that has one parameter, on the base in the path.
 func (s *server) askWith(r *http.Request, statement, name string, value schema.Value, to api.Sink) (api.Stats, error) {
 	in := &asked{Base: r.PathValue("base"), Statement: statement, key: idempotencyKey(r), values: map[string]schema.Value{name: value}}
-	stats, err := s.session(r).Query(r.Context(), in.request(), to)
+	req := in.request()
+	req.OmitsNamedValues = r.URL.Query().Get(namedValuesParam) != "true"
+	stats, err := s.session(r).Query(r.Context(), req, to)
 	s.requestLog.statement(r, in, stats, err)
 	return stats, err
 }
@@ -89,6 +93,9 @@ func (s *server) getContact(w http.ResponseWriter, r *http.Request, id string) (
 	} else if quoted {
 		sink.to = &integerQuoter{to: &row}
 	}
+	if _, err := boolParam(r, namedValuesParam); err != nil {
+		return nil, err
+	}
 	w.Header().Set("Cache-Control", "no-store")
 	stats, err := s.askAbout(r, id, "SELECT * FROM contacts WHERE id = $id", sink)
 	if err != nil {
@@ -99,6 +106,15 @@ func (s *server) getContact(w http.ResponseWriter, r *http.Request, id string) (
 		return nil, unknownContact(id)
 	}
 	return json.RawMessage(row.Bytes()), nil
+}
+
+// boolParam reads a parameter of the URL that is false unless it is given.
+func boolParam(r *http.Request, name string) (bool, error) {
+	query := r.URL.Query()
+	if text := query.Get(name); query.Has(name) && text != "true" && text != "false" {
+		return false, diag.New(diag.Invalid, diag.Span{}, "%s cannot be %q", name, text).WithHint("use true or false")
+	}
+	return query.Get(name) == "true", nil
 }
 
 func unknownContact(id string) error {
@@ -113,11 +129,10 @@ type deletion struct {
 
 func (s *server) deleteContact(w http.ResponseWriter, r *http.Request, id string) (any, error) {
 	statement := "DELETE CONTACT $id"
-	switch query := r.URL.Query(); {
-	case query.Get("now") == "true":
+	if now, err := boolParam(r, "now"); err != nil {
+		return nil, err
+	} else if now {
 		statement += " NOW"
-	case query.Has("now") && query.Get("now") != "false":
-		return nil, diag.New(diag.Invalid, diag.Span{}, "now cannot be %q", query.Get("now")).WithHint("use true or false")
 	}
 	stats, err := s.askAbout(r, id, statement, &rowSink{})
 	if err == nil && stats.Changed.Deleted+stats.Changed.Missing == 0 {

@@ -109,7 +109,7 @@ func (c components) operation(r *route) object {
 func parameterSchema(r *route, name string) object {
 	text := object{"type": "string"}
 	switch name {
-	case addressesParam, "now", "replace", "replaces", "allow_empty", ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionOnlyNew:
+	case addressesParam, namedValuesParam, "now", "replace", "replaces", "allow_empty", ast.OptionOnlyEmpty, ast.OptionOnlyExisting, ast.OptionOnlyNew:
 		return object{"type": "boolean"}
 	case "load", "block", "schema":
 		return object{"type": "integer", "format": "int64", "minimum": 0}

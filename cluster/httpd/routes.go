@@ -58,6 +58,7 @@ var parameters = map[string]string{
 	"field":           "An attribute that each transition carries, or an expression with or without AS and a name; may be repeated.",
 	"from":            "start, or the position to go on after.",
 	"now":             "true: answer when nothing of the contact is left on disk.",
+	namedValuesParam:  "true: the named values too, which are computed for the request.",
 	"refresh":         "How old the boundaries of ranks and populations may be, such as 5m. Without it they are exact.",
 	"node":            "The name, id or peer address of a node; default the one that is asked.",
 	"seconds":         "For how long the CPU is profiled; default 30.",

@@ -672,8 +672,9 @@ func TestWebhookParksRecordsOneByOne(t *testing.T) {
 	}
 	d.must("shop", "CREATE ATTRIBUTE phone TEXT PERSONAL")
 	d.key("CREATE SOURCE crm WEBHOOK INTO contacts (id = who, phone = number)")
-	if r := d.ask("shop", "RENAME ATTRIBUTE phone TO mobile", "csv"); !strings.Contains(r.body, `the source \"crm\" writes phone`) {
-		t.Errorf("RENAME ATTRIBUTE: %s", r.body)
+	d.must("shop", "RENAME ATTRIBUTE phone TO mobile")
+	if r := d.ask("shop", "DROP ATTRIBUTE mobile", "csv"); !strings.Contains(r.body, `the source \"crm\" writes mobile`) {
+		t.Errorf("DROP ATTRIBUTE: %s", r.body)
 	}
 }
 

@@ -171,13 +171,18 @@ func usedSegments(sch *schema.Schema) (used []*schema.Segment) {
 	return used
 }
 
-// sameCondition says whether a segment, and all that it refers to, is written as in other items.
+// meansTheSameAs says whether the item of a definition is another, which may be nil, or differs from it only by a rename.
+func (it *item) meansTheSameAs(other *item) bool {
+	return other != nil && (it.hash == other.hash || it.segment.IsRewriteOf(other.segment) || other.segment.IsRewriteOf(it.segment))
+}
+
+// sameCondition says whether a segment, and all that it refers to, is defined as in other items.
 func (all items) sameCondition(other items, id schema.SegmentID) bool {
 	if all.ownsHistory(id) != other.ownsHistory(id) {
 		return false
 	}
 	for k, it := range all.dependencies(id) {
-		if k.kind == segmentKind && (other[k] == nil || other[k].hash != it.hash) {
+		if k.kind == segmentKind && !it.meansTheSameAs(other[k]) {
 			return false
 		}
 	}

@@ -25,7 +25,7 @@ func (all items) keepsLists(seg *schema.Segment, older items, src *Source) bool 
 		return false
 	}
 	hadLists := older[key{boundariesKind, k.id}] != nil && !older.ownsHistory(seg.ID)
-	if !hadLists || older[k].hash != all[k].hash {
+	if !hadLists || !all[k].meansTheSameAs(older[k]) {
 		return false
 	}
 	q, err := all.dependencies(seg.ID).binder(seg)(src.Clock)

@@ -275,6 +275,7 @@ func (s *Shard) update(op Operation, stamp int64) (res change.Result, err error)
 	if err != nil {
 		return res, err
 	}
+	s.renameInGuards(to, sch)
 	// A new leader that begins with the definitions of a group that has missed the correction takes it back, which is silent too.
 	if changesRules(s.Definitions(), to) {
 		op = Operation{Cause: transition.Definition, Silent: true}

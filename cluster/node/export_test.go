@@ -40,7 +40,7 @@ func (n *Node) DuringEndOfConversion(ctx context.Context, sch *schema.Schema, at
 	defer n.schemas.ddl.Unlock(sch.Base)
 	next := sch.Clone()
 	next.Convert(schema.Conversion{From: uint32(attr), Type: schema.Type{Kind: schema.KindDecimal, Scale: 1}})
-	begun, err := n.schemas.replace(ctx, sch, next, command.Producer{})
+	begun, err := n.schemas.replace(ctx, sch, next, schemaCommand, command.Producer{})
 	if err != nil {
 		return err
 	}
@@ -49,7 +49,7 @@ func (n *Node) DuringEndOfConversion(ctx context.Context, sch *schema.Schema, at
 	}
 	next = begun.Clone()
 	next.FinishConversions()
-	req, err := n.schemas.changeTo(ctx, begun, next)
+	req, err := n.schemas.changeWith(ctx, begun, next, schemaCommand)
 	if err != nil {
 		return err
 	}

@@ -58,7 +58,8 @@ type schemaChange struct {
 	Live      asJSON[*schema.Schema] // the edited schema, if it has live segments
 	Operation live.Operation         // which Command names
 	Converts  bool
-	Again     bool // an earlier attempt may have taken effect
+	Rewrite   asJSON[*catalog.Rewrite] // that comes with the end of the conversion, or nil
+	Again     bool                     // an earlier attempt may have taken effect
 }
 
 type schemaChanged struct {
@@ -66,14 +67,10 @@ type schemaChanged struct {
 	Misfits []change.Misfits // if there are some, Schema was taken back
 }
 
-// changeTo returns the change that puts an edited schema in the place of the one that it was made from.
-func (sc *schemaChanger) changeTo(ctx context.Context, now, next *schema.Schema) (schemaChange, error) {
-	return sc.changeWith(ctx, now, next, schemaCommand)
-}
-
 // commandFunc returns the command that makes one schema of another.
 type commandFunc func(now, next *schema.Schema) (*catalogCommand, error)
 
+// changeWith returns the change that puts an edited schema in the place of the one that it was made from.
 func (sc *schemaChanger) changeWith(ctx context.Context, now, next *schema.Schema, commandOf commandFunc) (schemaChange, error) {
 	next.Version = now.Version + 1
 	req := schemaChange{From: refOf(now), Converts: next.Converting()}
@@ -81,6 +78,10 @@ func (sc *schemaChanger) changeWith(ctx context.Context, now, next *schema.Schem
 		req.Live.value = next
 	}
 	cmd, err := commandOf(now, next)
+	if err == nil && req.Converts && cmd.Rewrite != nil { // the old texts hold for as long as the old types
+		req.Rewrite.value = cmd.Rewrite
+		cmd.Op, cmd.Rewrite = catalog.OpSetSchema, nil
+	}
 	if err == nil {
 		req.Operation = sc.node.live.noteOperation(ctx, now, cmd)
 		req.Command, err = sc.node.catalogProposal(cmd)
@@ -152,8 +153,8 @@ func (sc *schemaChanger) finishEarlier(ctx context.Context, now *schema.Schema, 
 }
 
 // replace is commitChange for an edit that the catalog's leader has made itself, to finish or roll back a change of types.
-func (sc *schemaChanger) replace(ctx context.Context, now, next *schema.Schema, producer command.Producer) (*schema.Schema, error) {
-	req, err := sc.changeTo(WithOperation(ctx, sc.node.cat.LastOperation(now.Base)), now, next)
+func (sc *schemaChanger) replace(ctx context.Context, now, next *schema.Schema, commandOf commandFunc, producer command.Producer) (*schema.Schema, error) {
+	req, err := sc.changeWith(WithOperation(ctx, sc.node.cat.LastOperation(now.Base)), now, next, commandOf)
 	if err != nil {
 		return nil, err
 	}

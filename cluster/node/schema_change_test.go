@@ -20,7 +20,7 @@ func TestChangeSentAgain(t *testing.T) {
 	now := withEvent(t, n, 1)
 	next := now.Clone()
 	next.Events = nil
-	req, err := n.schemas.changeTo(t.Context(), now, next)
+	req, err := n.schemas.changeWith(t.Context(), now, next, schemaCommand)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ import (
 //
 //  1. The catalog commits a schema in which the conversion has begun. Writes to the base wait from now on.
 //  2. Each group writes the converted values under a new id, and returns those that do not fit: the misfits.
-//  3. Without misfits, a second schema moves the name to the new id. Otherwise a second schema drops the new id.
+//  3. Without misfits, a second schema moves the name to the new id, and definitions follow. Otherwise a second schema drops the new id.
 //
 // The old values stay until step 3, so a conversion that is found half done can always be rolled back.
 
@@ -64,7 +64,8 @@ func (sc *schemaChanger) convert(ctx context.Context, now *schema.Schema, req sc
 	if err == nil && len(a.Misfits) == 0 {
 		next := begun.Clone()
 		next.FinishConversions()
-		a.Schema.value, err = sc.replace(ctx, begun, next, producer)
+		req.Rewrite.value.ApplyTo(next)
+		a.Schema.value, err = sc.replace(ctx, begun, next, rewriteCommand(req.Rewrite.value), producer)
 		if err == nil {
 			return a, nil
 		}
@@ -135,7 +136,7 @@ func (sc *schemaChanger) settledSchema(ctx context.Context, base schema.BaseID) 
 		}
 		next := now.Clone()
 		next.UndoConversions()
-		if _, err := sc.replace(ctx, now, next, command.Producer{}); err != nil && !errors.Is(err, catalog.ErrStale) {
+		if _, err := sc.replace(ctx, now, next, schemaCommand, command.Producer{}); err != nil && !errors.Is(err, catalog.ErrStale) {
 			sc.lagging.Store(true)
 			return nil, err
 		}

@@ -47,7 +47,7 @@ func TestTypeChangeCutOff(t *testing.T) {
 	}
 	next := sch.Clone()
 	next.Convert(schema.Conversion{From: uint32(old), Type: schema.Type{Kind: schema.KindText}})
-	begun, err := n.schemas.replace(ctx, sch, next, command.Producer{}) // the half that convert begins with
+	begun, err := n.schemas.replace(ctx, sch, next, schemaCommand, command.Producer{}) // the half that convert begins with
 	if err != nil || !begun.Converting() {
 		t.Fatalf("%+v, %v", begun, err)
 	}

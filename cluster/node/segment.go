@@ -28,14 +28,7 @@ func schemaCommand(now, next *schema.Schema) (*catalogCommand, error) {
 		if more := catalog.Extension(now, next); more != nil && !drops.FromShards(now, next) {
 			return &catalogCommand{Op: catalog.OpExtend, Base: now.Base, Schema: more}, nil
 		}
-		// The catalog keeps its segments, look-ups and lists, so they are left out.
-		lean := *next
-		lean.Segments = nil
-		lean.Values = nil
-		lean.Channels = nil
-		lean.Tables = nil
-		lean.NextTable = 0
-		return &catalogCommand{Op: catalog.OpSetSchema, Base: now.Base, Schema: &lean}, nil
+		return &catalogCommand{Op: catalog.OpSetSchema, Base: now.Base, Schema: withoutDefinitions(next)}, nil
 	}
 	if len(changed)+len(dropped) > 1 {
 		return nil, diag.New(diag.Internal, diag.Span{}, "an edit of a schema changes %d segments at once", len(changed)+len(dropped))
@@ -47,6 +40,17 @@ func schemaCommand(now, next *schema.Schema) (*catalogCommand, error) {
 		cmd.Op, cmd.Change.Segment = catalog.OpPutSegment, changed[0]
 	}
 	return cmd, nil
+}
+
+// withoutDefinitions returns a schema as a command has it. The catalog keeps its segments, look-ups and lists, so they are left out.
+func withoutDefinitions(sch *schema.Schema) *schema.Schema {
+	lean := *sch
+	lean.Segments = nil
+	lean.Values = nil
+	lean.Channels = nil
+	lean.Tables = nil
+	lean.NextTable = 0
+	return &lean
 }
 
 // segmentDiff returns the segments and named values of next that are new or differ, and the ids of those that it lacks.

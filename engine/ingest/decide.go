@@ -357,7 +357,7 @@ func (im *Import) retypeHint(d *decision, name string, holds schema.Type) string
 	if holds == have {
 		holds = d.deniedTypes[name]
 	}
-	if d.plan.Table != nil && (!d.plan.Table.Inferred || !isColumn) || !holds.Storable() {
+	if d.plan.Table != nil && (!isColumn || !isInferredColumn(d.plan.Table, name)) || !holds.Storable() {
 		return ""
 	}
 	alter := "; " + strings.Join(Retype(d.draft, target, name, holds), "; ") + " would take it"

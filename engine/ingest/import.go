@@ -213,9 +213,6 @@ func (im *Import) refusalOfUndeclared() string {
 	if !im.cfg.RejectsUndeclared {
 		return ""
 	}
-	if table, isLookup := im.sch.Table(im.cfg.Stmt.Target.Name, false); isLookup && !table.Inferred {
-		return "the look-up has no such column; leave the key out"
-	}
 	if im.sch.Options.Mode == schema.Strict {
 		return "it is not declared, and the base is strict; declare it, or leave it out"
 	}

@@ -403,7 +403,7 @@ func (t *mappedBatch) result(cols []change.Column) Result {
 	}
 	if t.m.plan.Table != nil {
 		rows := t.picked(&change.Upsert{IDs: t.keys.Texts, Cols: cols}).(*change.Upsert)
-		res.Lookup = &LookupRows{rows.IDs, rows.Cols, t.m.plan.Table.Inferred}
+		res.Lookup = &LookupRows{rows.IDs, rows.Cols, t.m.plan.Table.HasInferred()}
 		return res
 	}
 	res.Part = t.picked(t.part(cols))

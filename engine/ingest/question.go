@@ -120,7 +120,7 @@ func (im *Import) declaring(answer diag.Answer, p *write.MappingPlan, field, col
 		return diag.Answer{}
 	case p.Table == nil:
 		answer.Statement = im.declaration(p, field, t)
-	case t.Kind != schema.KindText && t.Kind != schema.KindSet, !p.Table.Inferred && !im.outline.NewTable:
+	case t.Kind != schema.KindText && t.Kind != schema.KindSet, !isInferredColumn(p.Table, field):
 		return diag.Answer{}
 	default:
 		answer.Options = strings.TrimSuffix(tabular.TypeOption(column, t)+", "+answer.Options, ", ")

@@ -42,7 +42,7 @@ func targetsOf(p *write.MappingPlan) []target {
 	}
 	for _, c := range p.Columns {
 		col := p.Table.Columns[c.Column]
-		out = append(out, target{id: uint32(c.Column), name: col.Name, typ: col.Type, inferred: p.Table.Inferred, form: col.Form, x: c.X})
+		out = append(out, target{id: uint32(c.Column), name: col.Name, typ: col.Type, inferred: p.Table.IsInferred(c.Column), form: col.Form, x: c.X})
 	}
 	return out
 }

@@ -2,6 +2,7 @@ package ingest
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -23,7 +24,13 @@ func Retype(sch *schema.Schema, target, name string, t schema.Type) []string {
 	return statements
 }
 
-// isInferred is false for the columns of a look-up, which no statement alters.
+// isInferredColumn is also true of a column that the look-up has yet to gain.
+func isInferredColumn(t *schema.Table, name string) bool {
+	i := slices.IndexFunc(t.Columns, func(c schema.Column) bool { return c.Name == name })
+	return i < 0 || t.IsInferred(i)
+}
+
+// isInferred is false for the columns of a look-up, whose types no statement alters.
 func isInferred(sch *schema.Schema, target, name string) bool {
 	if event, isEvent := sch.Event(target); isEvent {
 		prop, _ := event.Prop(name)
@@ -41,6 +48,8 @@ func MarkInferred(sch *schema.Schema, target, name string) string {
 		owner = "OBJECT " + quoted(target)
 	} else if target == bind.ContactsTable {
 		owner = "ATTRIBUTE"
+	} else if _, isLookup := sch.Table(target, false); isLookup && !exists {
+		owner = "LOOKUP " + quoted(target)
 	}
 	return fmt.Sprintf("ALTER %s %s WITH (inferred)", owner, quoted(name))
 }

@@ -99,6 +99,7 @@ func statementTable() []row {
 		of("create_object", defines, func(s *CreateObject, e *expressions) { e.options(s.Options) }),
 		of("create_lookup", defines, func(s *CreateLookup, e *expressions) { e.affinity(s.Affinity) }),
 		of("create_list", defines, func(s *CreateList, e *expressions) { e.add(s.Values...); e.files(s); e.assigns(s.Map) }),
+		of[*AlterLookup]("alter_lookup", defines, nil),
 		of("alter_list", defines, func(s *AlterList, e *expressions) { e.add(s.Values...) }),
 		of("upsert_object", writesOnce, func(s *UpsertObject, e *expressions) { e.add(s.ID, s.Contact); e.assigns(s.Set) }),
 		of("delete_object", writesOnce, func(s *DeleteObject, e *expressions) { e.add(s.ID, s.Contact) }),

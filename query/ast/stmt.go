@@ -324,8 +324,9 @@ type Drop struct {
 	Now      bool // of a base: it is erased from all disks and backups
 }
 
-// Rename is RENAME BASE|ATTRIBUTE|EVENT|SEGMENT name TO name.
+// Rename is RENAME BASE|ATTRIBUTE|EVENT|SEGMENT name TO name, or ALTER EVENT|OBJECT|LOOKUP name RENAME column TO name.
 type Rename struct {
+	Column   *Ident `ast:"optional"` // the property or the column of Name that is renamed
 	Kind     ObjectKind
 	Name, To Ident
 }

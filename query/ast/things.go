@@ -42,6 +42,12 @@ type CreateList struct {
 	IfNotExists bool
 }
 
+// AlterLookup is ALTER LOOKUP name ADD (column type, …).
+type AlterLookup struct {
+	Name Ident
+	Add  []Field
+}
+
 // AlterList is ALTER LIST name ADD|REMOVE value, ….
 type AlterList struct {
 	Name   Ident
@@ -131,6 +137,7 @@ func (*CreateObject) stmt()    {}
 func (*CreateLookup) stmt()    {}
 func (*CreateList) stmt()      {}
 func (*AlterList) stmt()       {}
+func (*AlterLookup) stmt()     {}
 func (*UpsertObject) stmt()    {}
 func (*DeleteObject) stmt()    {}
 func (*UpsertLookup) stmt()    {}

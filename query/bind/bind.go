@@ -50,6 +50,8 @@ type Options struct {
 	// Unnamed is optional. It reports whether a named value was included by * rather than by name. If such a value has
 	// become invalid, it fails only when it is computed.
 	Unnamed func(value string) bool
+	// OmitsNamedValues leaves them out of *.
+	OmitsNamedValues bool
 	// Rows, if it is not nil, estimates the rows of an event type, or with 0 the contacts. It only decides the order of joins.
 	Rows func(schema.EventID) (rows int64, known bool)
 	// Distinct, if it is not nil, estimates the different values of a stored column. It lets operators run for ranges of a key other than
@@ -119,6 +121,7 @@ type binder struct {
 	scope          scope
 
 	unnamed        func(string) bool // see Options
+	omitsValues    bool              // see Options.OmitsNamedValues
 	storedKeysOnly bool              // see Options
 
 	relation Resolver // resolves the columns of joins and subqueries; nil for a single table
@@ -210,6 +213,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		differs:        opt.Differs,
 		storedKeysOnly: opt.StoredKeysOnly,
 		unnamed:        opt.Unnamed,
+		omitsValues:    opt.OmitsNamedValues,
 		size:           planSize{budget: opt.Budget},
 
 		onIntegerDivision: opt.OnIntegerDivision,

@@ -216,6 +216,9 @@ func (b *binder) star(q *plan.Query, at diag.Span) error {
 	for _, a := range append(schema.SystemAttributes(), b.sch.Attrs...) {
 		q.Items = append(q.Items, plan.Item{Name: a.Name, X: names.Attr(a)})
 	}
+	if b.omitsValues {
+		return nil
+	}
 	return b.starOfValues(q, at)
 }
 

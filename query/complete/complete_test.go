@@ -204,7 +204,7 @@ func TestComplete(t *testing.T) {
 		{"SHOW CONTACT 'c1' |", "= LIMIT"},
 		{"DROP |", "SEGMENT · ATTRIBUTE · EVENT · BASE"},
 		{"RENAME |", "SEGMENT · ATTRIBUTE"},
-		{"ALTER |", "= BASE · SEGMENT · ATTRIBUTE · EVENT · LIST · OBJECT · WATERFALL · TRIGGER · CHANNEL · CAMPAIGN · TOKEN · USER"},
+		{"ALTER |", "= BASE · SEGMENT · ATTRIBUTE · EVENT · LIST · OBJECT · WATERFALL · LOOKUP · TRIGGER · CHANNEL · CAMPAIGN · TOKEN · USER"},
 		{"DELETE |", "CONTACT · FROM"},
 		{"nonsense |", "="},
 
@@ -220,7 +220,7 @@ func TestComplete(t *testing.T) {
 		{"DESCRIBE |", `ATTRIBUTE · contacts · purchase · vip · country · id`},
 		{"DESCRIBE EVENT |", `= purchase · open · "Order Completed"`},
 		{"DESCRIBE purchase.|", "amount · category · time"},
-		{"ALTER EVENT purchase |", "= ADD · DROP · WITH · KEEP"},
+		{"ALTER EVENT purchase |", "= ADD · DROP · WITH · KEEP · RENAME"},
 		{"ALTER EVENT purchase DROP |", "amount · category"},
 		{"ALTER SEGMENT vip |", "= ADD · REMOVE · WITH"},
 		{"ALTER SEGMENT vip ADD |", "="},

@@ -98,6 +98,10 @@ func shapeFrom(parts []part) []clause {
 		if (p.words == "NOW" || p.words == "SUPPRESS") && head.words != "DROP BASE" || p.words == "WITH" && head.words == "DELETE FROM" {
 			continue
 		}
+		// TO belongs to the RENAME of a column, which is only one of several alternatives.
+		if p.words == "TO" && strings.HasPrefix(head.words, "ALTER ") {
+			continue
+		}
 		if p.words == "KEEP" && head.words == "ALTER OBJECT" {
 			continue
 		}

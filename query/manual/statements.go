@@ -19,6 +19,7 @@ var Examples = map[string][]string{
 	"CREATE OBJECT":           {"CREATE OBJECT car (plate TEXT, built INT)"},
 	"CREATE LOOKUP":           {"CREATE LOOKUP page_kind (kind TEXT) KEY page", "CREATE OR REPLACE LOOKUP also KEY category AS AFFINITY purchase.category"},
 	"CREATE LIST":             {"CREATE LIST nordic ('DK', 'FI', 'NO', 'SE')"},
+	"ALTER LOOKUP":            {"ALTER LOOKUP page_kind ADD (titel TEXT)", "ALTER LOOKUP page_kind RENAME titel TO title"},
 	"ALTER LIST":              {"ALTER LIST nordic ADD 'IS'"},
 	"ALTER OBJECT":            {"ALTER OBJECT car ADD (colour TEXT)"},
 	"UPSERT OBJECT":           {"UPSERT OBJECT car 'k1' FOR 'anna' (plate = 'WA 1', built = 2020)"},

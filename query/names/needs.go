@@ -28,7 +28,7 @@ func UnknownSegment(sch *schema.Schema, n ast.Ident) *diag.Error {
 	return e
 }
 
-// Needs is what the text of a condition names: none of it may be dropped or renamed under the text. All are
+// Needs is what the text of a condition names: none of it may be dropped under the text. All are
 // ascending and without repetition; what every base has is left out.
 type Needs struct {
 	Attrs  []schema.AttrID

@@ -54,7 +54,13 @@ type alterEventStmt struct {
 	Options eventOptionsHook      `parser:"| (?= 'WITH' (?! Ident ) ) 'WITH' @@"`
 	Keep    *durationHook         `parser:"| (?= 'KEEP' (?! 'TYPE' | 'WITH' ) ) 'KEEP' @@"`
 	Effects definitionOptionsHook `parser:"( 'WITH' @@ )?"`
+	Rename  *renameClause         `parser:"| @@"`
 	Type    *retypeStmt           `parser:"| @@ )"`
+}
+
+type renameClause struct {
+	Column propertyName `parser:"'RENAME' @@"`
+	To     anyName      `parser:"'TO' @@"`
 }
 
 type retypeStmt struct {
@@ -173,6 +179,7 @@ type grammar struct {
 	CreateLookup    *createLookupStmt    `parser:"| @@"`
 	CreateList      *createListStmt      `parser:"| @@"`
 	AlterList       *alterListStmt       `parser:"| @@"`
+	AlterLookup     *alterLookupStmt     `parser:"| @@"`
 	UpsertObject    *upsertObjectStmt    `parser:"| @@"`
 	UpsertLookup    *upsertLookupStmt    `parser:"| @@"`
 	DeleteObject    *deleteObjectStmt    `parser:"| @@"`

@@ -91,6 +91,9 @@ func (s *alterEventStmt) node() (ast.Stmt, error) {
 	if s.Options.L != nil {
 		return &ast.AlterOptions{Kind: kind, Name: s.Name.Ident, Options: s.Options.L}, nil
 	}
+	if s.Rename != nil {
+		return s.Rename.of(kind, s.Name.Ident), nil
+	}
 	if s.Type != nil && s.Type.Options.L != nil {
 		return &ast.AlterOptions{Kind: kind, Name: s.Name.Ident, Property: &s.Type.Name.Ident, Options: s.Type.Options.L}, nil
 	}
@@ -105,6 +108,10 @@ func (s *alterEventStmt) node() (ast.Stmt, error) {
 		n.Retype, n.ToNull = &ast.Field{Name: s.Type.Name.Ident, Type: s.Type.Type.T}, s.Type.ToNull
 	}
 	return n, nil
+}
+
+func (c *renameClause) of(kind ast.ObjectKind, table ast.Ident) ast.Stmt {
+	return &ast.Rename{Kind: kind, Name: table, Column: &c.Column.Ident, To: c.To.Ident}
 }
 
 func (s *alterAttributeStmt) node() (ast.Stmt, error) {

@@ -105,7 +105,7 @@ var everyNode = []reflect.Type{
 	reflect.TypeFor[ast.CreateTrigger](), reflect.TypeFor[ast.ControlTrigger](), reflect.TypeFor[ast.ShowParked](), reflect.TypeFor[ast.ShowHeld](),
 	reflect.TypeFor[ast.Track](), reflect.TypeFor[ast.DeleteContact](), reflect.TypeFor[ast.CopyFrom](), reflect.TypeFor[ast.CopyTo](),
 	reflect.TypeFor[ast.Show](), reflect.TypeFor[ast.CreateObject](), reflect.TypeFor[ast.CreateLookup](), reflect.TypeFor[ast.CreateList](),
-	reflect.TypeFor[ast.AlterList](), reflect.TypeFor[ast.UpsertObject](), reflect.TypeFor[ast.DeleteObject](), reflect.TypeFor[ast.UpsertLookup](),
+	reflect.TypeFor[ast.AlterList](), reflect.TypeFor[ast.AlterLookup](), reflect.TypeFor[ast.UpsertObject](), reflect.TypeFor[ast.DeleteObject](), reflect.TypeFor[ast.UpsertLookup](),
 	reflect.TypeFor[ast.DeleteLookup](), reflect.TypeFor[ast.CreateWaterfall](), reflect.TypeFor[ast.Overlap](), reflect.TypeFor[ast.Watch](),
 	reflect.TypeFor[ast.CreateValue](), reflect.TypeFor[ast.TrackContacts](), reflect.TypeFor[ast.Insert](), reflect.TypeFor[ast.LookupValue](),
 	reflect.TypeFor[ast.AlterOptions](), reflect.TypeFor[ast.ShowVersions](), reflect.TypeFor[ast.DropVersions](),

@@ -517,6 +517,9 @@ func (g *generator) source() ast.Stmt {
 			&ast.DeleteContact{ID: g.key(), More: &ast.IDList{IDs: []ast.Expr{g.key()}}}, &ast.Drop{Kind: ast.KindBase, Name: g.ident(), Now: true},
 			&ast.AlterEvent{Name: g.ident(), Keep: g.duration(), Options: g.fileOptions(ast.DefinitionOptions)},
 			&ast.AlterEvent{Name: g.ident(), ID: g.identPtr()},
+			&ast.AlterLookup{Name: g.ident(), Add: g.fields(1)},
+			&ast.Rename{Kind: ast.KindEvent, Name: g.ident(), Column: g.identPtr(), To: g.ident()},
+			&ast.Rename{Kind: ast.KindLookup, Name: g.ident(), Column: g.identPtr(), To: g.ident()},
 			&ast.AlterEvent{Name: g.ident(), DropID: g.identPtr()})
 	}
 	s := &ast.CreateSource{Name: g.ident(), Replace: g.one(2), Kind: ast.SourceKind(g.IntN(3))}

@@ -59,7 +59,7 @@ var strangeSeconds = map[string]string{
 	"SHOW OBJECT": "write DESCRIBE OBJECT name, or SHOW OBJECTS", "SHOW LOOKUP": "write DESCRIBE LOOKUP name, or SHOW LOOKUPS", "ALTER WATERFALL": "write CREATE OR REPLACE WATERFALL name AS …",
 	"MERGE INTO": "write UPSERT CONTACT 'id' SET …; two contacts become one by MERGE CONTACT 'id' INTO 'id'", "MERGE CONTACTS": "write MERGE CONTACT 'id' INTO 'id'",
 	"ALTER DATABASE": "write ALTER BASE name WITH (…)",
-	"ALTER LOOKUP":   "columns are fixed: DROP LOOKUP and CREATE it anew", "DELETE SEGMENT": "write DROP SEGMENT name", "DELETE EVENT": "write DROP EVENT name, or DELETE FROM name WHERE … for some of its events",
+	"DELETE SEGMENT": "write DROP SEGMENT name", "DELETE EVENT": "write DROP EVENT name, or DELETE FROM name WHERE … for some of its events",
 }
 
 const dialectHint = "this protocol has no session that could keep a dialect: " + diag.SettingDialect

@@ -126,6 +126,24 @@ func (s *createListStmt) node() (ast.Stmt, error) {
 	return n, s.If.conflict(s.Replace)
 }
 
+type alterLookupStmt struct {
+	Name    lookupName        `parser:"'ALTER' 'LOOKUP' @@"`
+	Add     *fieldsHook       `parser:"( 'ADD' '(' @@ ')'"`
+	Rename  *renameClause     `parser:"| @@"`
+	Column  *propertyName     `parser:"| @@"`
+	Options lookupOptionsHook `parser:"'WITH' @@ )"`
+}
+
+func (s *alterLookupStmt) node() (ast.Stmt, error) {
+	switch {
+	case s.Rename != nil:
+		return s.Rename.of(ast.KindLookup, s.Name.Ident), nil
+	case s.Column != nil:
+		return &ast.AlterOptions{Kind: ast.KindLookup, Name: s.Name.Ident, Property: &s.Column.Ident, Options: s.Options.L}, nil
+	}
+	return &ast.AlterLookup{Name: s.Name.Ident, Add: s.Add.list()}, nil
+}
+
 type alterListStmt struct {
 	Name   listName       `parser:"'ALTER' 'LIST' @@"`
 	Change string         `parser:"@( 'ADD' | 'REMOVE' )"`

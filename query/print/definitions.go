@@ -28,7 +28,7 @@ func (p *printer) aboutDefinition(s ast.Stmt) bool {
 
 // alteredProperty quotes the names that ALTER EVENT would take for its own words.
 func (p *printer) alteredProperty(n ast.Ident) {
-	if strings.EqualFold(n.Name, "ADD") || strings.EqualFold(n.Name, "DROP") {
+	if strings.EqualFold(n.Name, "ADD") || strings.EqualFold(n.Name, "DROP") || strings.EqualFold(n.Name, "RENAME") {
 		p.words(" ", lex.Quote(n.Name, '"'))
 		return
 	}

@@ -45,7 +45,12 @@ func (p *printer) stmt(s ast.Stmt) {
 		p.dropped(s.Kind.String(), s.IfExists, s.Name)
 		p.flag(s.Now, " NOW")
 	case *ast.Rename:
-		p.named("RENAME "+s.Kind.String()+" ", s.Name)
+		if s.Column != nil {
+			p.named("ALTER "+s.Kind.String()+" ", s.Name)
+			p.named(" RENAME ", *s.Column)
+		} else {
+			p.named("RENAME "+s.Kind.String()+" ", s.Name)
+		}
 		p.named(" TO ", s.To)
 	case *ast.CreateSegment:
 		p.createSegment(s)

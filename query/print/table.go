@@ -14,6 +14,10 @@ func (p *printer) table(s ast.Stmt) bool {
 		p.createLookup(s)
 	case *ast.CreateList:
 		p.createList(s)
+	case *ast.AlterLookup:
+		p.named("ALTER LOOKUP ", s.Name)
+		p.WriteString(" ADD ")
+		p.fields(s.Add)
 	case *ast.AlterList:
 		p.named("ALTER LIST ", s.Name)
 		if s.Add {

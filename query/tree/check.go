@@ -58,6 +58,9 @@ func missing(v reflect.Value) string {
 		return needsIf(x.By != nil && x.ContactAt() < 0, "an assignment to "+x.ContactField()+" in its map, since it has by")
 	case ast.CreateList:
 		return needsIf(x.Values == nil && x.File == nil, "values or a file")
+	case ast.Rename:
+		hasColumns := x.Kind == ast.KindEvent || x.Kind == ast.KindObject || x.Kind == ast.KindLookup
+		return needsIf(x.Column != nil && !hasColumns, "the kind of an event, an object or a look-up, since it has column")
 	case ast.AlterEvent:
 		keepsFields := len(x.Add) == 0 && x.Drop == nil && x.Retype == nil && x.ID == nil && x.DropID == nil
 		if x.Keep != nil || len(x.Options) > 0 {

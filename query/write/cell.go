@@ -23,9 +23,9 @@ func columnOf(sch *schema.Schema, target, name string) (t schema.Type, inferred 
 		return a.Type, a.Inferred
 	}
 	if table, ok := sch.Table(target, false); ok {
-		for _, column := range table.Columns {
+		for i, column := range table.Columns {
 			if column.Name == name {
-				return column.Type, table.Inferred
+				return column.Type, table.IsInferred(i)
 			}
 		}
 	}

@@ -52,12 +52,12 @@ func (m *mapper) assignColumn(n ast.Name, o typing.Operand) (err error) {
 		m.out.Key, err = m.assignedID(name, o)
 		return err
 	}
-	if m.out.NewTable || takesColumns(m.sch, t) && columnAt(t, ast.Dotted(n.Parts)) < 0 {
+	if m.out.NewTable || m.sch.Options.Mode != schema.Strict && columnAt(t, ast.Dotted(n.Parts)) < 0 {
 		typ, known, err := m.inferMapped(n, o)
 		if err != nil || !known {
 			return err
 		}
-		if err := addTypedColumn(t, ast.Ident{Name: ast.Dotted(n.Parts), At: n.Span()}, typ); err != nil {
+		if err := addInferredColumn(t, ast.Ident{Name: ast.Dotted(n.Parts), At: n.Span()}, typ); err != nil {
 			return err
 		}
 		m.out.NewColumns = append(m.out.NewColumns, t.Columns[len(t.Columns)-1])
@@ -74,7 +74,7 @@ func (m *mapper) assignColumn(n ast.Name, o typing.Operand) (err error) {
 	if err != nil {
 		return err
 	}
-	x, err := m.assignedValue(t.Columns[i].Name, t.Columns[i].Type, t.Inferred, o)
+	x, err := m.assignedValue(t.Columns[i].Name, t.Columns[i].Type, t.IsInferred(i), o)
 	m.out.Columns = append(m.out.Columns, MappedColumn{i, x})
 	return err
 }

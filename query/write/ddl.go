@@ -584,10 +584,8 @@ func eventAt(s *schema.Schema, name string) int {
 	return slices.IndexFunc(s.Events, func(e schema.EventType) bool { return e.Name == name })
 }
 
-// Rename returns the schema with the attribute, event type or type of objects under its new name, unless segments
-// use it. Bases are the catalog's, whose names BaseName checks; for segments and waterfalls there is RenameSegment,
-// for look-ups and lists RenameTable.
-func Rename(s *ast.Rename, sch *schema.Schema) (*schema.Schema, error) {
+// renameAttributeOrEvent returns the schema with the attribute, event type or type of objects under its new name.
+func renameAttributeOrEvent(s *ast.Rename, sch *schema.Schema) (*schema.Schema, error) {
 	if v, ok := sch.Value(s.Name.Name); ok && s.Kind == ast.KindAttribute {
 		return renameValue(s, v, sch)
 	}
@@ -602,9 +600,6 @@ func Rename(s *ast.Rename, sch *schema.Schema) (*schema.Schema, error) {
 		}
 		if _, ok := sch.Value(s.To.Name); ok {
 			return nil, valueExists(s.To)
-		}
-		if err := unused(s.Name, "attribute", "renamed", attributeUsers(sch, out.Attrs[i].ID)); err != nil {
-			return nil, err
 		}
 		out.ReleaseName(out.Attrs[i])
 		out.Attrs[i].Name = s.To.Name
@@ -627,9 +622,6 @@ func renameEvent(s *ast.Rename, out, sch *schema.Schema) (*schema.Schema, error)
 		return nil, exists(s.To, eventWord(&out.Events[j]), schema.Type{})
 	}
 	what := eventWord(&out.Events[i])
-	if err := unused(s.Name, what, "renamed", eventUsers(sch, &schema.EventType{ID: out.Events[i].ID})); err != nil {
-		return nil, err
-	}
 	out.Events[i].Name = s.To.Name
 	return edited(out, checkName(s.To.At, "an "+what, s.To.Name, reservedEvents))
 }

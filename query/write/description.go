@@ -28,6 +28,8 @@ func AlterOptions(s *ast.AlterOptions, sch *schema.Schema, opt bind.Options) (*s
 			return nil, err
 		}
 		return edited(out, describeSegment(seg, nil, s.Options, opt))
+	case ast.KindLookup:
+		return edited(out, describeColumn(s, out))
 	case ast.KindAttribute:
 		if slices.Contains(reservedAttributes, s.Name.Name) {
 			return nil, diag.New(diag.Invalid, s.Name.At, "%s takes no options: every contact has it", s.Name.Name)

@@ -1,6 +1,7 @@
 package write
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
@@ -100,6 +101,20 @@ func (c KeepCheck) Try(bindStored func(*schema.Schema, bind.Options) error) erro
 		return err
 	}
 	return nil
+}
+
+// broken is a definition that would not bind.
+type broken struct {
+	segment *schema.Segment
+	why     error
+}
+
+// reason says what is wrong with the definition.
+func (b *broken) reason() string {
+	if known, ok := errors.AsType[*diag.Error](b.why); ok {
+		return known.Msg
+	}
+	return b.why.Error()
 }
 
 func (c KeepCheck) brokenDefinition() *broken {

@@ -12,12 +12,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// The open schema of an inferred look-up. Its rows are in the catalog, which converts them in the command that changes the columns.
-
-func inferredLookup(sch *schema.Schema, target string) (*schema.Table, bool) {
-	t, isLookup := lookupOf(sch, target)
-	return t, isLookup && t.Inferred
-}
+// The open schema of a look-up. Its rows are in the catalog, which converts them in the command that changes the columns.
 
 func lookupOf(sch *schema.Schema, target string) (*schema.Table, bool) {
 	t, isLookup := sch.Table(target, false)
@@ -25,18 +20,14 @@ func lookupOf(sch *schema.Schema, target string) (*schema.Table, bool) {
 	return t, isLookup && !isEvent && target != bind.ContactsTable
 }
 
-func takesColumns(sch *schema.Schema, t *schema.Table) bool {
-	return t.Inferred && sch.Options.Mode != schema.Strict
-}
-
 // fitLookup is Fit for the copy of a look-up.
 func fitLookup(sch *schema.Schema, t *schema.Table, fields []Field) (*schema.Schema, error) {
 	had := len(t.Columns)
 	for _, f := range fields {
-		if !takesColumns(sch, t) || !f.Type.Storable() || columnAt(t, f.Name) >= 0 {
+		if sch.Options.Mode == schema.Strict || !f.Type.Storable() || columnAt(t, f.Name) >= 0 {
 			continue
 		}
-		if err := addTypedColumn(t, ast.Ident{Name: f.Name}, f.Type); err != nil {
+		if err := addInferredColumn(t, ast.Ident{Name: f.Name}, f.Type); err != nil {
 			return nil, err
 		}
 	}
@@ -74,7 +65,7 @@ func widenLookup(sch *schema.Schema, t schema.Table, fields []Field, opt bind.Op
 // widerLookup returns a look-up whose column holds a field, or else the same look-up and why it stays.
 func widerLookup(sch *schema.Schema, t schema.Table, f Field, opt bind.Options) (_ schema.Table, stays string) {
 	i := columnAt(&t, f.Name)
-	if i < 0 {
+	if i < 0 || !t.IsInferred(i) {
 		return t, ""
 	}
 	have := t.Columns[i].Type

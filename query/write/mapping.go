@@ -442,7 +442,10 @@ func (m *mapper) inferMapped(n ast.Name, o typing.Operand) (t schema.Type, known
 			}
 		}
 		if table := m.out.Table; table != nil {
-			create = "CREATE LOOKUP " + phrase.Name(table.Name) + " (" + name + " DECIMAL(2), …) KEY " + phrase.Name(table.Key) + " WITH (inferred)"
+			create = "ALTER LOOKUP " + phrase.Name(table.Name) + " ADD (" + name + " DECIMAL(2))"
+			if m.out.NewTable {
+				create = "CREATE LOOKUP " + phrase.Name(table.Name) + " (" + name + " DECIMAL(2), …) KEY " + phrase.Name(table.Key) + " WITH (inferred)"
+			}
 		}
 		return t, false, diag.New(diag.Type, o.X.Span(), "%s is not declared, and %s could be of any type", name, phrase.Expr(o.X)).WithHint("write %s first", create)
 	}

@@ -111,7 +111,7 @@ func dropValue(n ast.Ident, v *schema.Segment, sch *schema.Schema) (*schema.Sche
 	return edited(out, unused(n, "attribute", "dropped", segmentUsers(sch, v.ID)))
 }
 
-// renameValue returns the schema with a named value under its new name, unless others use it.
+// renameValue returns the schema with a named value under its new name.
 func renameValue(s *ast.Rename, v *schema.Segment, sch *schema.Schema) (*schema.Schema, error) {
 	if err := checkName(s.To.At, "an attribute", s.To.Name, reservedAttributes); err != nil {
 		return nil, err
@@ -123,5 +123,5 @@ func renameValue(s *ast.Rename, v *schema.Segment, sch *schema.Schema) (*schema.
 	renamed.Name = s.To.Name
 	out := edit(sch)
 	out.PutDefinition(&renamed)
-	return edited(out, unused(s.Name, "attribute", "renamed", segmentUsers(sch, v.ID)))
+	return out, nil
 }

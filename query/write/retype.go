@@ -1,11 +1,9 @@
 package write
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/typing"
@@ -13,8 +11,8 @@ import (
 )
 
 // RetypeAttribute returns the schema with the change of type begun that ALTER ATTRIBUTE … TYPE asks for. The base's
-// groups have to carry it out. An attribute that has the type is only declared.
-func RetypeAttribute(s *ast.AlterAttribute, sch *schema.Schema, opt bind.Options) (*schema.Schema, error) {
+// groups have to carry it out, and its definitions to follow. An attribute that has the type is only declared.
+func RetypeAttribute(s *ast.AlterAttribute, sch *schema.Schema) (*schema.Schema, error) {
 	i := attributeAt(sch, s.Name.Name)
 	if i < 0 {
 		if slices.Contains(reservedAttributes, s.Name.Name) {
@@ -30,11 +28,11 @@ func RetypeAttribute(s *ast.AlterAttribute, sch *schema.Schema, opt bind.Options
 	out := edit(sch)
 	out.Attrs[i].Inferred, out.Attrs[i].Form.Was = false, schema.Type{}
 	c := schema.Conversion{From: uint32(a.ID), Type: t, Lossy: s.ToNull, Declares: true}
-	return retyped(s.Name, a.Type, a.Inferred, sch, out, c, opt)
+	return retyped(s.Name, a.Type, a.Inferred, sch, out, c)
 }
 
 // RetypeProperty is RetypeAttribute for a property, of ALTER EVENT and ALTER OBJECT … TYPE.
-func RetypeProperty(s *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (*schema.Schema, error) {
+func RetypeProperty(s *ast.AlterEvent, sch *schema.Schema) (*schema.Schema, error) {
 	k := eventAt(sch, s.Name.Name)
 	if k < 0 {
 		return nil, noType(s.Name, s.Object, sch)
@@ -65,7 +63,7 @@ func RetypeProperty(s *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (*s
 	out := edit(sch)
 	out.Events[k].Props[i].Inferred, out.Events[k].Props[i].Form.Was = false, schema.Type{}
 	c := schema.Conversion{Event: ev.ID, From: uint32(p.ID), Type: t, Lossy: s.ToNull, Declares: true}
-	return retyped(n, p.Type, p.Inferred, sch, out, c, opt)
+	return retyped(n, p.Type, p.Inferred, sch, out, c)
 }
 
 // keepsIDs says whether the ids of events, which are hashes of texts, are the same under another type.
@@ -74,7 +72,7 @@ func keepsIDs(from, to schema.Type) bool {
 }
 
 // retyped begins a change of type in out, the edited schema, in which it is declared already.
-func retyped(n ast.Ident, was schema.Type, inferred bool, sch, out *schema.Schema, c schema.Conversion, opt bind.Options) (*schema.Schema, error) {
+func retyped(n ast.Ident, was schema.Type, inferred bool, sch, out *schema.Schema, c schema.Conversion) (*schema.Schema, error) {
 	switch {
 	case was == c.Type && !inferred:
 		return sch, nil
@@ -84,46 +82,12 @@ func retyped(n ast.Ident, was schema.Type, inferred bool, sch, out *schema.Schem
 		return nil, diag.New(diag.Type, n.At, "a KEY keeps a hash of its text only, from which no %s can be made", c.Type).
 			WithHint("drop %s and load its values again", phrase.Name(n.Name))
 	}
-	if b := brokenBy(sch, c, opt); b != nil {
-		return nil, diag.New(diag.Conflict, n.At, "the %s %s would not be valid with %s as %s: %s", segmentWord(b.segment), phrase.Name(b.segment.Name), phrase.Name(n.Name), c.Type, b.reason()).
-			WithHint("write or drop %s first", phrase.Name(b.segment.Name))
-	}
-	if name := triggerBrokenBy(sch, c, opt); name != "" {
-		return nil, diag.New(diag.Conflict, n.At, "the fields of the trigger %s would not be valid with %s as %s", phrase.Name(name), phrase.Name(n.Name), c.Type).
-			WithHint(otherFields)
-	}
 	out = edit(sch) // until the groups have carried the change out, what was inferred stays so
 	out.Convert(c)
 	return out, nil
 }
 
-// broken is a segment whose condition does not hold together any more.
-type broken struct {
-	segment *schema.Segment
-	why     error
-}
-
-// brokenBy returns the first segment that a change of type would break, or nil.
-func brokenBy(sch *schema.Schema, c schema.Conversion, opt bind.Options) *broken {
-	by := usersOf(sch, c)
-	if len(by) == 0 {
-		return nil
-	}
-	after := converted(sch, c)
-	for _, user := range by {
-		if err := bind.Valid(user, after, opt); err != nil && bind.Valid(user, sch, opt) == nil {
-			return &broken{user, err}
-		}
-	}
-	return nil
-}
-
 const otherFields = "give it other fields first, with CREATE OR REPLACE TRIGGER"
-
-// triggerBrokenBy returns the first trigger whose fields a change of type would break, or "".
-func triggerBrokenBy(sch *schema.Schema, c schema.Conversion, opt bind.Options) string {
-	return bind.BrokenTrigger(sch, func() *schema.Schema { return converted(sch, c) }, opt)
-}
 
 // converted returns a schema as it will be after a change of type.
 func converted(sch *schema.Schema, c schema.Conversion) *schema.Schema {
@@ -151,13 +115,4 @@ func withUsersOfValues(sch *schema.Schema, direct []*schema.Segment) []*schema.S
 		}
 	}
 	return all
-}
-
-// reason says what is wrong with the segment.
-func (b *broken) reason() string {
-	var known *diag.Error
-	if errors.As(b.why, &known) {
-		return known.Msg
-	}
-	return b.why.Error()
 }

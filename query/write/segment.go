@@ -386,13 +386,10 @@ func DropSegment(s *ast.Drop, sch *schema.Schema) (schema.SegmentID, error) {
 	return seg.ID, unused(s.Name, segmentWord(seg), "dropped", segmentUsers(sch, seg.ID))
 }
 
-// RenameSegment returns the segment or waterfall under its new name, unless others use it.
+// RenameSegment returns the segment or waterfall under its new name.
 func RenameSegment(s *ast.Rename, sch *schema.Schema) (*schema.Segment, error) {
 	seg, err := SegmentOfKind(s.Name, s.Kind, "RENAME", sch)
 	if err != nil {
-		return nil, err
-	}
-	if err := unused(s.Name, segmentWord(seg), "renamed", segmentUsers(sch, seg.ID)); err != nil {
 		return nil, err
 	}
 	if other, ok := sch.Segment(s.To.Name); ok {

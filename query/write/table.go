@@ -103,6 +103,67 @@ func addTypedColumn(t *schema.Table, n ast.Ident, typ schema.Type) error {
 	return nil
 }
 
+// addInferredColumn adds a column that rows have brought.
+func addInferredColumn(t *schema.Table, n ast.Ident, typ schema.Type) error {
+	t.Columns = slices.Clip(t.Columns)
+	if err := addTypedColumn(t, n, typ); err != nil {
+		return err
+	}
+	t.SetInferred(len(t.Columns)-1, true)
+	return nil
+}
+
+// AlterLookup returns the schema after ALTER LOOKUP … ADD.
+func AlterLookup(s *ast.AlterLookup, sch *schema.Schema) (*schema.Schema, error) {
+	out := edit(sch)
+	t, err := tableNamed(s.Name, out, false)
+	if err != nil {
+		return nil, err
+	}
+	t.Columns = slices.Clip(t.Columns)
+	for _, f := range s.Add {
+		typ, err := typing.TypeOf(f.Type)
+		if err != nil {
+			return nil, err
+		}
+		if columnAt(t, f.Name.Name) >= 0 {
+			return nil, columnExists(t, f.Name)
+		}
+		if err := addTypedColumn(t, f.Name, typ); err != nil {
+			return nil, err
+		}
+		t.SetInferred(len(t.Columns)-1, false)
+	}
+	return out, nil
+}
+
+func columnExists(t *schema.Table, n ast.Ident) error {
+	return diag.New(diag.Exists, n.At, "the look-up %s has a column %s already", phrase.Name(t.Name), phrase.Name(n.Name)).WithHint("choose another name")
+}
+
+// describeColumn applies ALTER LOOKUP … column WITH (inferred) to a schema that is being edited.
+func describeColumn(s *ast.AlterOptions, out *schema.Schema) error {
+	t, err := tableNamed(s.Name, out, false)
+	if err != nil {
+		return err
+	}
+	if s.Property == nil {
+		return diag.New(diag.Invalid, s.Name.At, "only the columns of a look-up have options").WithHint("write ALTER LOOKUP %s column WITH (inferred)", phrase.Name(t.Name))
+	}
+	i, err := lookupColumn(t, ast.Name{Parts: []ast.Ident{*s.Property}}, "name another column")
+	if err != nil {
+		return err
+	}
+	fixedBecause := ""
+	if t.Columns[i].Type.Kind == schema.KindKey {
+		fixedBecause = keysDoNotWiden
+	}
+	inferred := t.IsInferred(i)
+	err = setFieldOptions(new(string), &inferred, fixedBecause, s.Options)
+	t.SetInferred(i, inferred)
+	return err
+}
+
 // DraftLookup returns a copy of a schema that has a look-up as it is given. While that has no columns, Mapping finds them in the file.
 func DraftLookup(sch *schema.Schema, t schema.Table) *schema.Schema {
 	draft := sch.Clone()
@@ -185,7 +246,7 @@ func (b *binder) setColumn(out *LookupRow, a ast.Assign) error {
 		return err
 	}
 	c := out.Table.Columns[i]
-	v, err := b.assignedCell(c.Name, c.Type, out.Table.Inferred, o)
+	v, err := b.assignedCell(c.Name, c.Type, out.Table.IsInferred(i), o)
 	if err == nil && plan.Nothing(v) {
 		v = nil
 	}
@@ -331,14 +392,11 @@ func DropTable(s *ast.Drop, sch *schema.Schema) (schema.TableID, error) {
 	return t.ID, unused(s.Name, tableWord(list), "dropped", tableUsers(sch, t.ID))
 }
 
-// RenameTable returns the look-up or list under its new name, unless segments use it.
+// RenameTable returns the look-up or list under its new name.
 func RenameTable(s *ast.Rename, sch *schema.Schema) (*schema.Table, error) {
 	list := s.Kind == ast.KindList
 	t, err := tableNamed(s.Name, sch, list)
 	if err != nil {
-		return nil, err
-	}
-	if err := unused(s.Name, tableWord(list), "renamed", tableUsers(sch, t.ID)); err != nil {
 		return nil, err
 	}
 	if _, ok := sch.Table(s.To.Name, list); ok {

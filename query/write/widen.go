@@ -15,7 +15,7 @@ import (
 // Widen returns the schema with changes of types begun for the inferred attributes or properties of a target that do not
 // hold a field, but for those that Stays names a reason for. The base's groups have to carry the changes out.
 func Widen(sch *schema.Schema, target string, fields []Field, opt bind.Options) *schema.Schema {
-	if t, ok := inferredLookup(sch, target); ok {
+	if t, ok := lookupOf(sch, target); ok {
 		return widenLookup(sch, *t, fields, opt)
 	}
 	seen := make(map[string]schema.Type, len(fields)) // a name that occurs twice has the type that holds both
@@ -40,7 +40,7 @@ func Widen(sch *schema.Schema, target string, fields []Field, opt bind.Options) 
 // Stays says why the inferred type of a target's name does not widen for values of a type, and with which statement it
 // would take them. It is empty if the type widens, holds them already, or is declared.
 func Stays(sch *schema.Schema, target string, f Field, opt bind.Options) string {
-	if t, ok := inferredLookup(sch, target); ok {
+	if t, ok := lookupOf(sch, target); ok {
 		_, why := widerLookup(sch, *t, f, opt)
 		return why
 	}
@@ -54,7 +54,7 @@ func Stays(sch *schema.Schema, target string, f Field, opt bind.Options) string 
 
 // Retype returns the statement that gives a target's name another type.
 func Retype(sch *schema.Schema, target, name string, t schema.Type) string {
-	if _, ok := inferredLookup(sch, target); ok {
+	if _, ok := lookupOf(sch, target); ok {
 		return fmt.Sprintf("a new look-up with (%s %s)", phrase.Name(name), t)
 	}
 	owner := "ATTRIBUTE"

@@ -293,7 +293,7 @@ type Segment struct {
 	// is complete. It cannot be named until then.
 	Building bool  `json:",omitempty"`
 	Created  int64 // ms
-	// Attrs, Events and Uses are the ids that Text needs, ascending: they cannot be dropped or renamed under it.
+	// Attrs, Events and Uses are the ids that Text needs, ascending: they cannot be dropped under it.
 	// Props are the properties among them.
 	Attrs  []AttrID    `json:",omitempty"`
 	Events []EventID   `json:",omitempty"`
@@ -319,6 +319,13 @@ type Segment struct {
 	DisplayName string `json:",omitempty"`
 	// Author is the token or user that has stored this version; empty if there was no login.
 	Author string `json:",omitempty"`
+	// Rewrites counts how often this definition was renamed, or has followed a rename or a change of type. It needs version 15 of the cluster.
+	Rewrites int `json:",omitempty"`
+}
+
+// IsRewriteOf says whether a definition is an earlier one in other words, and so has its meaning.
+func (s *Segment) IsRewriteOf(earlier *Segment) bool {
+	return s.ID == earlier.ID && s.Created == earlier.Created && s.Rewrites > earlier.Rewrites
 }
 
 // Live says whether the transitions of the segment are recorded.

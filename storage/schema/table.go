@@ -1,5 +1,7 @@
 package schema
 
+import "slices"
+
 // TableID is the id of a look-up or a list within its base; 0 is none.
 type TableID uint32
 
@@ -21,7 +23,7 @@ type Table struct {
 	KeyKind Kind `json:",omitempty"`
 	// ExactKeys says that the key was declared a TEXT, so that loads never read it as a number.
 	ExactKeys bool `json:",omitempty"`
-	// Inferred lets writes widen the types of a look-up's columns, and loads add columns.
+	// Inferred stands for Column.Inferred in all columns.
 	Inferred bool `json:",omitempty"`
 }
 
@@ -29,14 +31,40 @@ type Table struct {
 type Column struct {
 	Name string
 	Type Type
-	Form Form `json:",omitzero"` // only an inferred look-up remembers one
+	Form Form `json:",omitzero"`
+	// Inferred lets writes widen the type. It needs version 15 of the cluster. Table.IsInferred reads it.
+	Inferred bool `json:",omitempty"`
+}
+
+// IsInferred says whether writes may widen the type of one of the columns.
+func (t *Table) IsInferred(column int) bool { return t.Inferred || t.Columns[column].Inferred }
+
+// HasInferred says whether IsInferred holds for some column.
+func (t *Table) HasInferred() bool { return t.Inferred || t.MarksColumns() }
+
+// MarksColumns says whether a column has an Inferred of its own.
+func (t *Table) MarksColumns() bool {
+	return slices.ContainsFunc(t.Columns, func(c Column) bool { return c.Inferred })
+}
+
+// SetInferred changes whether a column is inferred, in a copy of the columns.
+func (t *Table) SetInferred(column int, inferred bool) {
+	if t.IsInferred(column) == inferred {
+		return
+	}
+	t.Columns = slices.Clone(t.Columns)
+	for i := range t.Columns {
+		t.Columns[i].Inferred = t.IsInferred(i) && t.Columns[i].Type.Kind != KindKey // a KEY cannot widen
+	}
+	t.Inferred = false
+	t.Columns[column].Inferred = inferred
 }
 
 // Widened returns the column after its type has widened by itself.
 func (c Column) Widened(to Type) Column {
 	form := c.Form.after(&Conversion{Type: to, Spells: true}, c.Type)
 	form.Words = c.Form.Words // the stored values are converted by them
-	return Column{Name: c.Name, Type: to, Form: form}
+	return Column{Name: c.Name, Type: to, Form: form, Inferred: c.Inferred}
 }
 
 // List says whether the table is a list.

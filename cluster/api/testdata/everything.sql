@@ -34,6 +34,9 @@ ALTER OBJECT pet id WITH (display_name = 'Chip');
 
 CREATE LOOKUP product (sku TEXT, name TEXT, "list price" DECIMAL(2)) KEY sku WITH (inferred);
 CREATE LOOKUP also KEY sku AS AFFINITY purchase.sku LIMIT 2;
+CREATE LOOKUP store (city TEXT) KEY line;
+ALTER LOOKUP store ADD ("add" INT);
+ALTER LOOKUP store "add" WITH (inferred);
 CREATE LIST product ('it''s', 'two
 lines; -- and $x', 7, -1.50);
 CREATE LIST "empty list" ();

@@ -142,7 +142,7 @@ func TestChannelMistakes(t *testing.T) {
 		"DROP CHANNEL mail":                                         "used by t",
 		"DROP ATTRIBUTE ok":                                         "the channel mail",
 		"DROP ATTRIBUTE tz":                                         "the channel bare",
-		"RENAME ATTRIBUTE email TO address":                         "the channel mail",
+		"DROP ATTRIBUTE email":                                      "the channel mail",
 		"ALTER ATTRIBUTE email TYPE SET":                            "mail",
 		"DROP LOOKUP mail":                                          "mail",
 		"ALTER TRIGGER t UNSET (channel)":                           "no receiver",

@@ -34,9 +34,9 @@ func TestTriggerComputesFields(t *testing.T) {
 	f.shows("fields = (score * 4 AS big, last(cart).sku, ")
 	const used = `is used by the trigger "t"`
 	for text, want := range map[string]string{
-		"DROP ATTRIBUTE score": used, "RENAME ATTRIBUTE score TO s": used, "DROP EVENT cart": used, "RENAME EVENT cart TO c": used, "ALTER EVENT cart DROP amount": used,
-		"DROP LOOKUP product": used, "RENAME LOOKUP product TO p": used, "DROP LIST codes": used, "RENAME LIST codes TO c": used,
-		"DROP SEGMENT plain": used, "RENAME SEGMENT plain TO p": used, "DROP WATERFALL stage": used,
+		"DROP ATTRIBUTE score": used, "DROP EVENT cart": used, "ALTER EVENT cart DROP amount": used,
+		"DROP LOOKUP product": used, "DROP LIST codes": used,
+		"DROP SEGMENT plain": used, "DROP WATERFALL stage": used,
 		"ALTER ATTRIBUTE score TYPE TEXT": "trigger t", "ALTER EVENT cart amount TYPE TEXT": "trigger t", "TRACK cart FOR 'a' (amount = 'many')": "trigger t",
 		"CREATE OR REPLACE WATERFALL stage AS old: age > 60, rest": "trigger t",
 	} {

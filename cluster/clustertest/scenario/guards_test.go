@@ -106,9 +106,8 @@ func TestGuardsKeepToHours(t *testing.T) {
 	f.shows("| 1 | hours 1 |")
 	f.pass(time.Hour)
 	f.gets(3, "york:entered")
-	for _, statement := range []string{"DROP ATTRIBUTE tz", "RENAME ATTRIBUTE tz TO place"} {
-		f.refuses(statement, "sending hours of the trigger")
-	}
+	f.do("RENAME ATTRIBUTE tz TO place")
+	f.refuses("DROP ATTRIBUTE place", "sending hours of the trigger")
 }
 
 func TestHoursReadEverySpellingOfAZone(t *testing.T) {

@@ -343,8 +343,8 @@ func TestEventTriggersKeepWhatTheyName(t *testing.T) {
 	f.do("CREATE EVENT counted (); CREATE EVENT brief () KEEP 1d; CREATE SEGMENT vip AS score > 1; CREATE OBJECT pet ()")
 	f.do("CREATE TRIGGER t ON EVENT planned AFTER hour * 1h WHERE age > 1 AND IN SEGMENT vip AND DID NOT open" + f.to + " WITH (record = sent, cap = 1 PER 1d OF counted)")
 	for _, statement := range []string{
-		"DROP EVENT planned", "RENAME EVENT planned TO p", "DROP EVENT sent", "RENAME EVENT counted TO c", "DROP EVENT open",
-		"ALTER EVENT planned DROP hour", "ALTER EVENT planned hour TYPE TEXT", "RENAME ATTRIBUTE age TO years", "DROP SEGMENT vip",
+		"DROP EVENT planned", "DROP EVENT sent", "DROP EVENT counted", "DROP EVENT open",
+		"ALTER EVENT planned DROP hour", "ALTER EVENT planned hour TYPE TEXT", "DROP ATTRIBUTE age", "DROP SEGMENT vip",
 	} {
 		f.refuses(statement, "trigger")
 	}

@@ -35,7 +35,7 @@ func TestGuardsReadNamedValues(t *testing.T) {
 	f.reenter("cool")
 	f.gets(4, "cool:entered")
 	f.refuses("DROP ATTRIBUTE most", "has the caps of the trigger")
-	f.refuses("RENAME ATTRIBUTE home TO h", "has the zones")
+	f.refuses("DROP ATTRIBUTE home", "has the zones")
 	f.refuses("CREATE OR REPLACE ATTRIBUTE most AS 'many'", "would be TEXT")
 	f.refuses("CREATE OR REPLACE ATTRIBUTE most AS ntile(3, age)", "compares contacts")
 	f.refuses("CREATE OR REPLACE SEGMENT vip AS IN TOP 1 BY age", "compares contacts")

@@ -182,7 +182,7 @@ func TestTriggerRefusals(t *testing.T) {
 	create, on := "CREATE TRIGGER t"+f.post, func(segment string) string { return strings.Replace(f.post, "adult", segment, 1) }
 	for _, c := range [][2]string{
 		{"DROP SEGMENT adult", used}, {"CREATE OR REPLACE STATIC SEGMENT adult ('old')", "would discard its history"},
-		{"CREATE OR REPLACE WATERFALL adult AS a: age > 1, b", "adult"}, {"DROP ATTRIBUTE score", used}, {"RENAME ATTRIBUTE score TO points", used},
+		{"CREATE OR REPLACE WATERFALL adult AS a: age > 1, b", "adult"}, {"DROP ATTRIBUTE score", used},
 		{"CREATE TRIGGER remind" + f.post, "already"}, {"CREATE OR REPLACE TRIGGER remind" + on("other"), "another segment"},
 		{"CREATE TRIGGER t" + on("plain"), "not a live segment"}, {strings.Replace(create, "http", "ftp", 1), "not a URL"},
 		{create + " WITH (secret = '')", "whsec_"}, {create + " WITH (batch = 0)", "1 to 1000"}, {create + " WITH (retry = 1y)", "at most 30d"},

@@ -275,7 +275,7 @@ func TestAdviceOfPlainLoadsHoldsForLaterFiles(t *testing.T) {
 		"type that a segment holds": func(s *shop) {
 			s.file("1.csv", "id,n\na,1\n")
 			s.says("COPY contacts FROM '@/1.csv'")
-			s.ask("CREATE SEGMENT named AS concat('no ', n) = 'no 1'")
+			s.ask("CREATE SEGMENT named AS concat('no ', id) = 'no a' AND n = 1")
 			s.file("2.csv", "id,n\nb,1.5\n")
 			s.obey("COPY contacts FROM '@/2.csv'", `(ALTER .*) would take it`)
 			s.says("COPY contacts FROM '@/2.csv'")

@@ -43,7 +43,7 @@ func (l *loader) withLookup(sch *schema.Schema, key *ast.Option) (*schema.Schema
 	case exists:
 		return sch, nil
 	}
-	l.newLookup = &schema.Table{ID: write.NextTable(sch), Name: name, Key: key.Value}
+	l.newLookup = &schema.Table{ID: write.NextTable(sch), Name: name, Key: key.Value, Inferred: true}
 	// The look-up is created with the types of its columns, so a pipe too is decided from all its rows.
 	return write.DraftLookup(sch, *l.newLookup), l.file.makeRereadable()
 }

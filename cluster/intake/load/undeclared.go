@@ -45,7 +45,7 @@ func script(statements []string) string { return strings.Join(statements, ";\n  
 func (l *loader) remedyForLookup() string {
 	stmt := *l.Stmt
 	stmt.Options = slices.DeleteFunc(slices.Clone(stmt.Options), func(o ast.Option) bool { return o.Key.Name == ast.OptionStrict })
-	return l.asAdvice(&stmt) + "; -- once, because only a load without strict changes the columns of a look-up"
+	return l.asAdvice(&stmt) + "; -- once, because only a load without strict widens a column of a look-up"
 }
 
 // pointOfNewFields returns nil if the base has the target and all its fields. The types stay inferred, since one file cannot show
@@ -87,7 +87,7 @@ func (l *loader) pointOfNewFields(created []ingest.Typed) *strictPoint {
 	case l.Stmt.Target.Name == bind.ContactsTable:
 		remedy = script(attributes)
 	default:
-		remedy = l.remedyForLookup()
+		remedy = withMarkings("ALTER LOOKUP " + target + " ADD" + list)
 	}
 	return &strictPoint{text, remedy}
 }

@@ -27,11 +27,16 @@ func withKeepKinds(sch *schema.Schema) *schema.Schema {
 type schemaEditor struct {
 	*node.Node
 	withIDs bool // new event types deduplicate by event id
+	// isRewritten says that the fields come from a mapping that has followed a rename since.
+	isRewritten func() bool
 }
 
 // ChangeSchema runs an edit under withKeepKinds.
 func (e schemaEditor) ChangeSchema(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
 	return e.Node.ChangeSchema(ctx, name, func(now *schema.Schema) (*schema.Schema, error) {
+		if e.isRewritten() {
+			return nil, errRewritten
+		}
 		shown := withKeepKinds(now)
 		next, err := edit(shown)
 		if err != nil || next == shown {
@@ -46,9 +51,11 @@ func (e schemaEditor) ChangeSchema(ctx context.Context, name string, edit func(*
 	})
 }
 
-// fit adds or widens the columns for fields, and returns the new schema. New names must have been claimed.
-func (w *Writer) fit(ctx context.Context, sch *schema.Schema, target string, fields []write.Field, withIDs bool) (*schema.Schema, error) {
-	next, err := w.cfg.Intake.Through(schemaEditor{w.node, withIDs}).Fit(ctx, sch.Name, target, fields)
+// fit adds or widens the columns for fields, and returns the new schema. New names must have been claimed. mapper is the source
+// whose mapping has named them, or nil.
+func (w *Writer) fit(ctx context.Context, mapper *catalog.Source, sch *schema.Schema, target string, fields []write.Field, withIDs bool) (*schema.Schema, error) {
+	isRewritten := func() bool { return mapper != nil && w.rewritten(mapper) != nil }
+	next, err := w.cfg.Intake.Through(schemaEditor{w.node, withIDs, isRewritten}).Fit(ctx, sch.Name, target, fields)
 	// The edit finds the base by its name. If that is another base's by now, the rows must not be written under the result.
 	if now := w.node.Catalog().BaseByID(sch.Base); now == nil || now.Name != sch.Name {
 		return nil, diag.New(diag.Conflict, diag.Span{}, "the base was dropped or renamed meanwhile")

@@ -84,7 +84,7 @@ func (w *Writer) Prepare(ctx context.Context, stmt *ast.CreateSource, d *catalog
 	if d.Options[optionPreset] != "" {
 		return "", w.prepareTargets(ctx, stmt, d, sch)
 	}
-	sch, err = w.fit(ctx, sch, stmt.Into.Name, nil, givesIDs(stmt.Copy()))
+	sch, err = w.fit(ctx, nil, sch, stmt.Into.Name, nil, givesIDs(stmt.Copy()))
 	if err != nil {
 		return "", err
 	}

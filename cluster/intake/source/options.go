@@ -364,6 +364,9 @@ func ShownOptions(src *catalog.Source) string {
 // HowMapped returns a fingerprint of the parts of a definition that decide which rows a record becomes. Kafka sources store its digest with
 // a block in flight, also across an upgrade. So the text of an existing definition must never change: an option is added only if it is set.
 func HowMapped(d *catalog.SourceDefinition) string {
+	if d.MappedAs != "" { // a rename changes no row
+		return d.MappedAs
+	}
 	text := fmt.Sprintf("%q %q %q", d.Target, d.Mapping, d.Options[OptionEnvelope])
 	for _, name := range slices.Concat([]string{optionEach, ast.SettingTime, optionOnDelete, optionOnKeyChange, broker.OptionRegistry, catalog.OptionKeyFormat}, dialectOptions) {
 		if value, given := d.Options[name]; given {

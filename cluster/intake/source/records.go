@@ -85,7 +85,7 @@ func (w *Writer) writeBlock(ctx context.Context, src *catalog.Source, b *Block) 
 		err = m.mapAndWrite(ctx)
 		// The parts point into the readers' buffers, so those are released only after the write.
 		m.release()
-		if err != nil || !m.stale {
+		if !errors.Is(err, errRewritten) && (err != nil || !m.stale) {
 			return m, err
 		}
 	}
@@ -130,11 +130,16 @@ type rejection struct {
 }
 
 func (w *Writer) newMapping(src *catalog.Source, b *Block) (*mapping, error) {
-	spec, err := SpecOf(src)
+	sch, _, err := w.schemasOf(src)
+	// A mapping from before a rename would create the old name again. The schema is read last, so that it is not the older of the two.
+	for now := w.rewritten(src); now != nil && err == nil; now = w.rewritten(src) {
+		src = now
+		sch, _, err = w.schemasOf(src)
+	}
 	if err != nil {
 		return nil, err
 	}
-	sch, _, err := w.schemasOf(src)
+	spec, err := SpecOf(src)
 	if err != nil {
 		return nil, err
 	}
@@ -532,7 +537,7 @@ func (m *mapping) fitFields(ctx context.Context, fields []write.Field) (*schema.
 	if err := m.claimAll(ctx, m.src, m.sch, m.spec.stmt.Target.Name, fields); err != nil {
 		return nil, err
 	}
-	sch, err := m.fit(ctx, m.sch, m.spec.stmt.Target.Name, fields, givesIDs(m.spec.stmt))
+	sch, err := m.fit(ctx, m.src, m.sch, m.spec.stmt.Target.Name, fields, givesIDs(m.spec.stmt))
 	if err != nil {
 		return nil, err
 	}

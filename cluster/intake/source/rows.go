@@ -273,7 +273,7 @@ func (p *rowPlanner) addColumns(ctx context.Context, t *table, missing []catalog
 	if eventType.Event != "" && !eventType.In(p.sch) && missing[0] != eventType {
 		return nil
 	}
-	sch, err := p.fit(ctx, p.sch, t.target, t.fieldsOf(missing...), true)
+	sch, err := p.fit(ctx, nil, p.sch, t.target, t.fieldsOf(missing...), true)
 	if reason := dataErrorReason(err); reason != "" {
 		for _, n := range missing {
 			p.refused[n] = reason
@@ -336,7 +336,7 @@ func (p *rowPlanner) widen(ctx context.Context, target string, fields []write.Fi
 	if len(fields) == 0 {
 		return nil
 	}
-	if sch, err := p.fit(ctx, p.sch, target, fields, true); err == nil {
+	if sch, err := p.fit(ctx, nil, p.sch, target, fields, true); err == nil {
 		meter.countWidened(p.sch, sch, target, fields)
 		p.sch = sch
 	} else if dataErrorReason(err) == "" {

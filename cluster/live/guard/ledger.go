@@ -120,6 +120,15 @@ func (l *Ledger) Empty() bool {
 	return len(l.queues)+len(l.channels)+len(l.claims) == 0
 }
 
+// Rename gives the rules of all triggers today's names of attributes and event types.
+func (l *Ledger) Rename(attribute, event func(string) string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, q := range l.queues {
+		q.Rules = *q.Rules.Renamed(attribute, event)
+	}
+}
+
 // Triggers returns the ids of the triggers and the sets of claims that have state in the ledger, ascending.
 func (l *Ledger) Triggers() []uint64 {
 	l.mu.Lock()

@@ -56,7 +56,7 @@ type worker struct {
 	status   *status // the worker of the next revision inherits it
 	timers   *timers // inherited only if nothing but erasures and corrections has revised the trigger
 	erasures uint64  // catalog.Trigger.Erasures at this revision
-	// corrections counts the changes of a campaign's delivery options up to this revision. It is 0 for any other trigger.
+	// corrections counts the rewrites of the trigger and the changes of a campaign's delivery options, up to this revision.
 	corrections uint64
 
 	// requests is the context of the attempts, which cutOff ends. Both are inherited as timers is.
@@ -112,12 +112,13 @@ func (d *Dispatcher) follow(ctx context.Context, base schema.BaseID, running *sy
 			w.status = old.status
 		}
 		w.erasures = t.Erasures
+		w.corrections = t.Rewrites
 		if t.Campaign != nil {
-			w.corrections = t.Replacements
+			w.corrections += t.Replacements
 		}
 		w.timers = &timers{parkedTried: time.Now(), accepted: map[string]bool{}}
 		// An erasure revises every trigger of its base. Frequent erasures must not restart the retry period for ever.
-		// Neither that nor a correction of a campaign forbids the request under way, and cutting it off would repeat its mails.
+		// Neither that nor a correction forbids the request under way, and cutting it off would repeat its mails.
 		if old != nil && w.revision-old.revision == w.erasures-old.erasures+w.corrections-old.corrections {
 			w.timers = old.timers
 			w.requests, w.cutOff = old.requests, old.cutOff

@@ -30,7 +30,7 @@ var layers = []layer{
 	{"Statements", "sessions, access, running a statement", []floor{
 		{"cluster/api", "cluster/client"},
 		{"cluster/api/internal/describe"},
-		{"cluster/api/internal/dump", "cluster/api/internal/lenient", "cluster/api/internal/contactids"},
+		{"cluster/api/internal/dump", "cluster/api/internal/follow", "cluster/api/internal/lenient", "cluster/api/internal/contactids"},
 		{"cluster/api/internal/explaincontact"},
 		{"cluster/api/internal/policy", "cluster/api/audit"},
 		{"cluster/api/internal/objects", "cluster/api/internal/rowspool"},

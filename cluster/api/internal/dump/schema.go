@@ -122,6 +122,13 @@ func (s *script) tables() {
 			columns := list(s.declaredColumns(t), func(c schema.Column) string { return name(c.Name) + " " + c.Type.String() })
 			with := fieldOptions("", t.Inferred)
 			s.statement("CREATE LOOKUP ", name(t.Name), " ", columns, " KEY ", name(t.Key), with.clause())
+			for _, c := range t.Columns {
+				if c.Inferred {
+					altered := &ast.AlterOptions{Kind: ast.KindLookup, Name: ast.Ident{Name: t.Name, Quoted: true}, Property: &ast.Ident{Name: c.Name, Quoted: true}}
+					marks := fieldOptions("", true)
+					s.statement(print.Stmt(altered), marks.clause())
+				}
+			}
 		}
 	}
 }

@@ -67,18 +67,6 @@ func (k *Keeper) DropTable(ctx context.Context, b Base, stmt *ast.Drop) error {
 	return err
 }
 
-// RenameTable runs RENAME LOOKUP and RENAME LIST.
-func (k *Keeper) RenameTable(ctx context.Context, b Base, stmt *ast.Rename) error {
-	_, err := k.change(ctx, b, func(now *schema.Schema, _ bind.Options) (*schema.Schema, error) {
-		t, err := write.RenameTable(stmt, now)
-		if err != nil {
-			return nil, err
-		}
-		return withTable(now, t), nil
-	})
-	return err
-}
-
 // UpsertLookup runs UPSERT LOOKUP.
 func (k *Keeper) UpsertLookup(ctx context.Context, b Base, stmt *ast.UpsertLookup, warn func(string)) (tables.Done, error) {
 	sch, opt, err := k.schema(b)
@@ -97,7 +85,7 @@ func (k *Keeper) UpsertLookup(ctx context.Context, b Base, stmt *ast.UpsertLooku
 		}
 		row.Cells = append(row.Cells, tables.Cell{Column: set.Column, Value: v})
 	}
-	done, err := k.node.ChangeRows(ctx, sch.Base, p.Table.ID, &tables.Change{Rows: []tables.Row{row}, Extended: p.Table.Inferred})
+	done, err := k.node.ChangeRows(ctx, sch.Base, p.Table.ID, &tables.Change{Rows: []tables.Row{row}, Extended: p.Table.HasInferred()})
 	if warning, widens := write.WidensKey(&p.Table, p.Key); widens && err == nil {
 		warn(warning)
 	}

@@ -72,6 +72,9 @@ func (pr *protector) hasChannel(sch *schema.Schema, p catalog.Protection) bool {
 	if !declared || settings == nil || len(p.ReadsMissingFrom(sch)) > 0 {
 		return false
 	}
+	if p.Definition.IsRewriteOf(old) {
+		return true
+	}
 	reachesAlike := old.Address == p.Definition.Address && old.Text == p.Definition.Text && old.ConsentOfContact == p.Definition.ConsentOfContact
 	return reachesAlike && reflect.DeepEqual(settings.TriggerDefinition, p.Channel.TriggerDefinition)
 }

@@ -151,6 +151,9 @@ func repeatedAmong(limit int, scan func(use func(int64)) error) (map[int64]bool,
 // each calls use with the contacts who meet a condition and have an address, perhaps twice. The id is valid during the call.
 func (a channelAddresses) each(ctx context.Context, channel, condition string, use func(contact string, address int64)) error {
 	addresses := func(sch *schema.Schema) (*plan.Query, error) {
+		if err := a.d.refuseRewritten(a.trigger); err != nil {
+			return nil, err
+		}
 		ch, declared := sch.Channel(channel)
 		if !declared {
 			return nil, catalog.ErrRevised

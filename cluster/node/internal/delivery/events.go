@@ -31,6 +31,9 @@ func (h senderHost) Events(t *catalog.Trigger) trigger.Events { return triggerEv
 // compute evaluates a select list for some events.
 func (e triggerEvents) compute(ctx context.Context, events []eventref.Owned, list func(*schema.Schema, bind.Options) (*plan.Query, error)) ([]fields.Values, error) {
 	return e.d.host.ComputeEventFields(ctx, e.trigger.Base, events, func(sch *schema.Schema) (*plan.Query, error) {
+		if err := e.d.refuseRewritten(e.trigger); err != nil {
+			return nil, err
+		}
 		q, err := list(sch, bind.Options{Clock: e.d.host.Clock(sch), Tables: e.d.cat.Tables(sch)})
 		if known, ok := errors.AsType[*diag.Error](err); ok && known.Code != diag.Unavailable {
 			return nil, errors.New("the trigger's expressions no longer fit the base, and CREATE OR REPLACE TRIGGER can give others: " + known.Msg)

@@ -44,6 +44,8 @@ type Host interface {
 	CheckRoom(ctx context.Context, base schema.BaseID) error
 	// DataReplica returns the node's replica of a data group, the zero value if it has none.
 	DataReplica(id rpc.GroupID) fsm.Replica
+	// CatchUpLive returns when all groups of a base have its schema.
+	CatchUpLive(ctx context.Context, sch *schema.Schema) error
 
 	// SyncCatalog returns once the node's catalog has every change that was acknowledged before the call.
 	SyncCatalog(ctx context.Context) error

@@ -190,6 +190,9 @@ func (h senderHost) computeItems(ctx context.Context, t *catalog.Trigger, part [
 		rows[part[i].Contact] = part[i].Row
 	}
 	all, err := h.d.host.ComputeFields(ctx, t.Base, contacts, rows, func(sch *schema.Schema) (*plan.Query, error) {
+		if err := h.d.refuseRewritten(t); err != nil {
+			return nil, err
+		}
 		items, err := itemsOf(sch)
 		if err != nil {
 			return nil, err

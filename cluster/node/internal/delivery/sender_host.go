@@ -45,6 +45,12 @@ func (h senderHost) Open(ctx context.Context, t *catalog.Trigger) (trigger.Strea
 	if sch == nil {
 		return nil, fsm.ErrBaseDropped
 	}
+	// The ledgers must not get the new names of the guards before their shards know them.
+	if t.Rewrites > 0 && t.Guarding != nil {
+		if err := h.d.host.CatchUpLive(ctx, sch); err != nil {
+			return nil, err
+		}
+	}
 	from, err := watch.ParsePosition(t.Position)
 	if err != nil {
 		return nil, err
@@ -54,6 +60,15 @@ func (h senderHost) Open(ctx context.Context, t *catalog.Trigger) (trigger.Strea
 		return nil, err
 	}
 	return triggerStream{sub, h.d}, nil
+}
+
+// refuseRewritten is called after a schema was read, and before the texts of a trigger are bound under it. It returns catalog.ErrRevised if
+// they may be older than a rename.
+func (d *Manager) refuseRewritten(t *catalog.Trigger) error {
+	if now := d.cat.Trigger(t.Base, t.Name); now != nil && now.ID == t.ID && now.Rewrites != t.Rewrites {
+		return catalog.ErrRevised
+	}
+	return nil
 }
 
 // Producer returns a Kafka producer whose connections are checked against the allowed hosts.
@@ -182,6 +197,9 @@ func (h senderHost) computedFields(ctx context.Context, t *catalog.Trigger, cont
 		return nil, err
 	}
 	all, err := h.d.host.ComputeFields(ctx, t.Base, contacts, nil, func(sch *schema.Schema) (*plan.Query, error) {
+		if err := h.d.refuseRewritten(t); err != nil {
+			return nil, err
+		}
 		q, err := bind.Fields(items, sch, bind.Options{Clock: h.d.host.Clock(sch), Tables: h.d.cat.Tables(sch)})
 		if known, ok := errors.AsType[*diag.Error](err); ok && known.Code != diag.Unavailable {
 			return nil, errors.New("the fields no longer fit the base, and CREATE OR REPLACE TRIGGER can give others: " + known.Msg)
