@@ -5,9 +5,15 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
+	"github.com/musterdb/muster/cluster/api/internal/follow"
+	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/intake/source"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -107,4 +113,39 @@ func TestEveryDefinitionFollowsEveryRename(t *testing.T) {
 			t.Errorf("%s was %+v, and is %+v", old.Name, old, now)
 		}
 	}
+}
+
+func TestRewriteDoesNotUndoAChangeThatOvertookIt(t *testing.T) {
+	s := openService(t)
+	mustDo(t, s, "CREATE ATTRIBUTE zip TEXT")
+	mustDo(t, s, "CREATE CAMPAIGN news FOR zip = 'first'")
+	stmt := &ast.Rename{Kind: ast.KindAttribute, Name: ast.Ident{Name: "zip"}, To: ast.Ident{Name: "postcode"}}
+	overtake := sync.OnceFunc(func() { mustDo(t, s, "CREATE OR REPLACE CAMPAIGN news FOR zip = 'second'") })
+	_, err := s.node.Redefine(t.Context(), "shop", func(before catalog.Definitions) (*schema.Schema, *catalog.Rewrite, error) {
+		overtake()
+		edited, _ := write.Rename(stmt, before.Schema)
+		plan, err := follow.Plan(t.Context(), follow.Change{Before: before, Edited: edited, Renaming: follow.RenamingOf(stmt), Tables: s.node.Tables})
+		if err != nil {
+			return nil, nil, err
+		}
+		return edited, &plan.Rewrite, nil
+	})
+	if got := storedDefinitions(t, s, "shop").Campaigns[0].Audience; err != nil || got != "postcode = 'second'" {
+		t.Errorf("the audience is %s, with the error %v", got, err)
+	}
+}
+
+func TestRecordThatARenameOvertookGoesToTheNewName(t *testing.T) {
+	s := openService(t)
+	mustDo(t, s, "CREATE ATTRIBUTE zip TEXT")
+	mustDo(t, s, "CREATE SOURCE crm WEBHOOK INTO contacts (id = id, zip = plz)")
+	old := storedDefinitions(t, s, "shop").Sources[0]
+	mustDo(t, s, "RENAME ATTRIBUTE zip TO postcode")
+	if err := s.Sources().WriteRecords(t.Context(), old, source.Block{Records: [][]byte{[]byte(`{"id": "a", "plz": "x"}`)}, Clock: 1}); err != nil {
+		t.Fatal(err)
+	}
+	if attrs := storedDefinitions(t, s, "shop").Schema.Attrs; len(attrs) != 1 {
+		t.Errorf("the attributes are %v", attrs)
+	}
+	says(t, s, "COUNT postcode = 'x'", "1")
 }
