@@ -104,6 +104,11 @@ func (s *Session) basesWith(roles auth.Roles) []*schema.Schema {
 
 // policy returns what the caller may know of a base.
 func (s *Session) policy(sch *schema.Schema) policy.Policy {
+	if s.isMasked {
+		p := policy.Unrestricted
+		p.Roles, p.Mask = p.Roles&^auth.Personal, s.masks.of(sch)
+		return p
+	}
 	if s.anonymous() {
 		return policy.Unrestricted
 	}

@@ -114,7 +114,7 @@ func canonicalText(x *execution, c Checked, isCondition bool) string {
 	opt := x.bindOptions(sch)
 	form, err := bind.WithMeaning(nil, count.Where, bind.Caller{Zone: x.req.Zone}, sch, opt)
 	if err == nil {
-		opt.Dialect, opt.Zone = ast.Muster, nil
+		opt.Dialect, opt.Zone, opt.FollowsViews = ast.Muster, nil, true
 		form, err = bind.Inline(form, sch, opt)
 	}
 	switch {
@@ -279,6 +279,7 @@ func (x *execution) lint(t *parsed) (found lint.Found) {
 	}
 	defer survivingLinter(x)
 	found = lint.Look(t.flat(sch), sch)
+	found.Warnings = slices.DeleteFunc(found.Warnings, isInView)
 	t.linted.Store(&linted{sch, found})
 	return found
 }

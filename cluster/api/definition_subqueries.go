@@ -24,7 +24,7 @@ func (x *execution) checkUnstoredParts() error {
 	}
 	for _, root := range roots {
 		for _, part := range partsByDialect(root) {
-			value, opt, err := inItsDialect(part, x.bindOptions(sch))
+			value, opt, err := bind.InItsDialect(part, x.bindOptions(sch))
 			if err != nil {
 				return err
 			}

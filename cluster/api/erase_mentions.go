@@ -187,6 +187,12 @@ func changesOfRow(t *schema.Table, row []schema.Value, values mention.Values) (c
 func literal(text string) string { return lex.Quote(text, '\'') }
 
 func (f *mentionFinder) inSegments() {
+	for i := range f.Schema.Views {
+		v := &f.Schema.Views[i]
+		if change, has := f.without(dump.View("CREATE OR REPLACE VIEW ", v)); has {
+			f.add("view", v.Name, change)
+		}
+	}
 	for seg := range f.Schema.Definitions() {
 		change, has := f.without(dump.Replacement(seg))
 		_, isInOrigin := f.without(seg.Text) // which the replacement of a static segment leaves out

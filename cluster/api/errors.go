@@ -8,6 +8,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/answer"
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/views"
 )
 
 // userError converts whatever ended a statement into a *diag.Error that can show its place in the statement's text. It logs each
@@ -20,6 +21,9 @@ func (s *Service) userError(ctx context.Context, req Request, err error) error {
 	if errors.As(err, &known) {
 		if known.Code == diag.Internal {
 			s.logFailure(req, known)
+		}
+		if sch, exists := s.node.FindSchema(req.Base); exists {
+			known = views.Explain(known, sch)
 		}
 		return withText(withCause(ctx, known), req.Text)
 	}

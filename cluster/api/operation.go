@@ -30,6 +30,8 @@ type operation struct {
 	store  node.Store      // where the operation writes: the node, or dryRun
 	step   *node.Step      // nil in a dry run
 	dryRun *node.Rehearsal // records the changes, and replays them on copies of the shards; nil unless this is a dry run
+	// refreshes is the segment that it fills again from its own definition, or nil.
+	refreshes *schema.Segment
 }
 
 // beginOperation returns an operation. The caller must call its end. With the id 0 it gets a random one.

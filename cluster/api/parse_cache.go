@@ -38,7 +38,7 @@ func (t *parsed) flat(sch *schema.Schema) ast.Stmt {
 	if known := t.flattened.Load(); known != nil && known.schema == sch {
 		return known.stmt
 	}
-	stmt, err := bind.Flatten(t.stmt, sch)
+	stmt, err := bind.Flatten(t.stmt, sch, t.dialect)
 	if err != nil || stmt != t.stmt && len(bind.Parameters(stmt)) < len(bind.Parameters(t.stmt)) {
 		stmt = t.stmt
 	}

@@ -21,7 +21,7 @@ func (s *Session) Dialect() (dialect ast.Dialect, chosen bool) {
 // is another warning of the same place.
 func (x *execution) warnOfDifference(w diag.Warning) {
 	const maxWarnings = 20
-	if len(x.warnings) >= maxWarnings || slices.ContainsFunc(x.warnings, func(sent diag.Warning) bool { return sent.Msg == w.Msg || sent.Span == w.Span }) {
+	if len(x.warnings) >= maxWarnings || isInView(w) || slices.ContainsFunc(x.warnings, func(sent diag.Warning) bool { return sent.Msg == w.Msg || sent.Span == w.Span }) {
 		return
 	}
 	// Only over PostgreSQL's protocol may a caller expect a ratio to lose its decimals.
@@ -115,5 +115,5 @@ func takesDialect(stmt ast.Stmt) bool {
 	case *ast.Select, *ast.Count, *ast.Overlap, *ast.Funnel, *ast.Affinity, *ast.Insert, *ast.Update, *ast.DeleteContacts, *ast.DeleteEvents:
 		return true
 	}
-	return false
+	return ast.ChangesViews(stmt)
 }

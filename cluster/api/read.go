@@ -75,7 +75,7 @@ func (x *execution) warnOf(msg string) {
 }
 
 func (x *execution) addWarning(w diag.Warning) {
-	if !slices.Contains(x.warnings, w) {
+	if !slices.Contains(x.warnings, w) && !isInView(w) {
 		x.warnings = append(slices.Clip(x.warnings), w)
 		x.sendWarnings([]diag.Warning{w})
 	}

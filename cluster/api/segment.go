@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/api/internal/objects"
+	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/node"
@@ -137,6 +138,7 @@ func (x *execution) createStatic(ctx context.Context, stmt *ast.CreateSegment) e
 	if err != nil {
 		return err
 	}
+	op.refreshes = x.req.refreshes
 	b, err := op.beginStatic(ctx, stmt, x.req.Params)
 	if err != nil {
 		return err
@@ -199,6 +201,11 @@ func (b *segmentBuilder) begin(ctx context.Context, stmt *ast.CreateSegment, par
 			return nil, err
 		}
 		seg.Author = b.name()
+		seg.Masked = seg.Refreshes() && !b.policy(now).Roles.Has(auth.Personal)
+		if old := b.op.refreshes; old != nil {
+			seg.Created, seg.Author, seg.Views, seg.Rewrites = old.Created, old.Author, old.Views, old.Rewrites
+			seg.FirstAttr = cmp.Or(old.FirstAttr, old.Attr)
+		}
 		// The build is registered before the schema shows it, or another statement would drop it as a leftover. This function runs again
 		// after a conflict, so the former attempt's key is removed first.
 		b.builds.End(key)
@@ -290,6 +297,9 @@ func (b *segmentBuilder) makeVisible(ctx context.Context, key segmentKey) (err e
 }
 
 func (b *segmentBuilder) checkVersion(now *schema.Schema) error {
+	if old := b.op.refreshes; old != nil {
+		return checkRefreshed(old, now)
+	}
 	return write.CheckVersion(b.stmt.Name, b.stmt.Replace, b.stmt.Options, now)
 }
 
@@ -387,7 +397,7 @@ func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, wher
 
 // planMembers checks the condition of a static segment. It returns a query for the ids, or nil if a scan of the shards finds them.
 func (x *execution) planMembers(where ast.Expr, sch *schema.Schema, opt bind.Options) (*writeQuery, error) {
-	where, opt, err := inItsDialect(where, opt)
+	where, opt, err := bind.InItsDialect(where, opt)
 	if err != nil {
 		return nil, err
 	}

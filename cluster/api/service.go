@@ -102,6 +102,7 @@ func New(n *node.Node, cfg Config) *Service {
 	s.campaigns = &campaign.Keeper{Node: n, Host: campaignHost{s}, Logger: cfg.Logger}
 	node.ObserveWrites(n, consent.Observer{Node: n})
 	n.GoWhileLeadingCatalog(s.campaigns.Run)
+	n.GoWhileLeadingCatalog(func(ctx context.Context) { refreshSegments(ctx, s) })
 	n.GoWhileLeadingCatalog(s.campaigns.UpgradeEventTypes)
 	n.GoWhileLeadingCatalog(func(ctx context.Context) { merge.FinishAbandoned(ctx, n, cfg.Logger) })
 	n.GoWhileLeadingCatalog(func(ctx context.Context) { consent.KeepAll(ctx, n, cfg.Logger) })
@@ -167,6 +168,11 @@ type Request struct {
 	Interactive bool
 	// OmitsNamedValues has SELECT * FROM contacts return only the stored attributes.
 	OmitsNamedValues bool
+	// EarlierViews take effect in one step with the statement, which changes views too. OnlyTriesViews has none of them take effect.
+	EarlierViews   []ViewStatement
+	OnlyTriesViews bool
+
+	refreshes *schema.Segment // which the statement defines again
 }
 
 // Stats describe a statement that has ended.

@@ -28,6 +28,8 @@ type Session struct {
 	who    auth.Identity // without a principal if the caller did not have to log in
 	// provisional is the bearer of a login that confirmLogin has yet to check against a current catalog.
 	provisional string
+	// isMasked takes the role personal from a session of the process itself.
+	isMasked bool
 }
 
 // As returns a session that may do everything. Frontends get theirs from Login.

@@ -29,6 +29,8 @@ type Outline struct {
 	Rows, Secret bool
 	// Returning says that the rows are those of a write.
 	Returning bool
+	// ChangesViews says that it can be among Request.EarlierViews.
+	ChangesViews bool
 	// Unnested are the parameters that are only a column of an INSERT's rows. Such an array keeps its order, and may have nulls.
 	Unnested []string
 }
@@ -58,7 +60,7 @@ func (s *Service) OutlineIn(text string, dialect ast.Dialect) (Outline, error) {
 	returning := ast.ReturningOf(t.stmt) != nil
 	return Outline{
 		Params: names, Rows: returning || !ast.TraitsOf(t.stmt).Changes(), Returning: returning, Secret: answersSecret(t.stmt),
-		Unnested: unnestedParameters(t.stmt),
+		Unnested: unnestedParameters(t.stmt), ChangesViews: ast.ChangesViews(t.stmt),
 	}, nil
 }
 

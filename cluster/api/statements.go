@@ -81,6 +81,7 @@ func statementTable() []tableRow {
 		handler[*ast.CreateLookup]{rule: create, check: checkCreateLookup, run: withBase((*execution).createLookup)},
 		handler[*ast.CreateList]{ruleBy: policy.OfCreateList, check: checksEffects(func(s *ast.CreateList) []ast.Option { return s.Options }, binds(write.CreateList)),
 			run: withBase((*execution).createList)},
+		viewHandler[*ast.CreateView]("CREATE VIEW"), viewHandler[*ast.DropView]("DROP VIEW"), viewHandler[*ast.RenameView]("RENAME VIEW"),
 		handler[*ast.Drop]{ruleBy: policy.OfDrop, check: checkDrop, run: (*execution).drop},
 		handler[*ast.Rename]{ruleBy: policy.OfRename, check: checkRename, run: (*execution).rename},
 		handler[*ast.CreateTrigger]{rule: policy.Base("CREATE TRIGGER", auth.Define|auth.Export).AuditedFirst(), check: checkCreateTrigger, run: (*execution).createTrigger},

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/query/relational"
+	"github.com/musterdb/muster/query/views"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -74,7 +75,7 @@ func (x *execution) offerStatic(failure error, stmt ast.Stmt) error {
 		return failure
 	}
 	at := condition.Span()
-	if refusal.Span.Start < at.Start || refusal.Span.Start >= at.End {
+	if !views.Holds(refusal.Span) && (refusal.Span.Start < at.Start || refusal.Span.Start >= at.End) {
 		return failure
 	}
 	count := &ast.Count{Where: condition}

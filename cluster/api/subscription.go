@@ -292,6 +292,7 @@ func (x *execution) addAddressOfContact(ctx context.Context, batch *choiceBatch,
 // addAddressesWhere reads all contacts before any choice is stored, so an AT that fails for one of them changes nothing.
 func (x *execution) addAddressesWhere(ctx context.Context, batch *choiceBatch, where, address ast.Expr, s *write.BoundSubscription, sch *schema.Schema) error {
 	opt := x.bindOptions(sch)
+	opt.FollowsViews = true
 	where, err := bind.Inline(where, sch, opt)
 	if err != nil {
 		return err

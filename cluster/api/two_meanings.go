@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"errors"
 	"slices"
 
@@ -92,17 +91,6 @@ func withMeaning(x *execution, written, meant ast.Expr, caller bind.Caller, sch 
 		return nil, err
 	}
 	return form, nil
-}
-
-// inItsDialect returns a condition without the ast.InPostgreSQL around all of it, and the options that then give it its meaning.
-func inItsDialect(condition ast.Expr, opt bind.Options) (ast.Expr, bind.Options, error) {
-	call := ast.CallOf(condition, ast.InPostgreSQL)
-	if call == nil || !bind.HasSubquery(call) {
-		return condition, opt, nil
-	}
-	zone, err := bind.ZoneOf(call)
-	opt.Dialect, opt.Zone = ast.PostgreSQL, cmp.Or(zone, opt.Zone)
-	return call.Args[0], opt, err
 }
 
 // eventOf returns the event that the expressions of a trigger's statement are about, or nil.

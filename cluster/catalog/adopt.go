@@ -58,6 +58,7 @@ func adopted(now, seen *schema.Schema) *schema.Schema {
 	next.Segments = slices.Clone(now.Segments)
 	next.Channels = slices.Clone(now.Channels)
 	next.Originals = now.Originals
+	next.Views, next.NextView = now.Views, now.NextView
 	// An attribute that the groups have under the name of a named value was made after that was dropped.
 	next.Values = slices.DeleteFunc(slices.Clone(now.Values), func(v schema.Segment) bool { return seen.Readable(v.Name) })
 	for i := range next.Events {

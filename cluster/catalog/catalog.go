@@ -86,7 +86,7 @@ var ops = slices.Concat([]Op{
 	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpResendParked, OpDropParked, OpEraseTransitions, OpAdvanceTrigger,
 	OpSetPlacement, OpAddToBackups, OpChangePrincipal, OpBeginMerge, OpExtendMerge, OpEndMerge, OpRotateSecret, OpSetStalls, OpChangeStore,
 	OpChangeSuppressions, OpDropVersions, OpAddIdentities, OpNoteMergeCopies, OpChangeCampaign, OpNoteErasure, OpKeepProtection,
-	OpChangeRecord, OpRewrite,
+	OpChangeRecord, OpRewrite, OpChangeViews,
 }, sourceOps, restoreOps)
 
 // commandVersion is the newest version of a Command that this program knows. It rises where the fields stay and their
@@ -140,6 +140,8 @@ type Command struct {
 	Restore *RestoreChange `json:"restore,omitempty"`
 	// Rewrite is for OpRewrite, beside the Schema of OpSetSchema.
 	Rewrite *Rewrite `json:"rewrite,omitempty"`
+	// Views is for OpChangeViews.
+	Views *ViewChange `json:"views,omitempty"`
 	// Tenant is for OpCreateBase.
 	Tenant TenantID `json:"tenant,omitempty"`
 	// Protection is for OpKeepProtection.
@@ -390,6 +392,8 @@ func (c *Catalog) applyLocked(index uint64, in *Command) (Result, error) {
 		return c.setSchema(in)
 	case OpRewrite:
 		return c.rewrite(index, in)
+	case OpChangeViews:
+		return c.changeViews(in)
 	case OpExtend:
 		return c.extendSchema(in)
 	case OpBeginMerge, OpExtendMerge, OpEndMerge, OpNoteMergeCopies:

@@ -48,6 +48,7 @@ func frame(s, next *schema.Schema) *schema.Schema {
 	out := *s
 	out.Attrs, out.Events, out.Segments, out.Tables, out.NextTable = nil, nil, nil, nil, 0
 	out.Values = nil
+	out.Views, out.NextView = nil, 0
 	out.Version, out.NextAttr, out.NextEvent, out.NextProp = next.Version, next.NextAttr, next.NextEvent, next.NextProp
 	if len(out.Conversions) == 0 {
 		out.Conversions = nil

@@ -19,7 +19,7 @@ func (c *Catalog) Leftovers() map[schema.BaseID]drops.Leftovers {
 }
 
 // droppingOps remove something that only the catalog may have.
-var droppingOps = []Op{OpDropTrigger, OpDropParked, OpDropSource, OpDropVersions, OpDropSegment}
+var droppingOps = []Op{OpDropTrigger, OpDropParked, OpDropSource, OpDropVersions, OpDropSegment, OpChangeViews}
 
 func (c *Command) dropsDefinition() bool {
 	return slices.Contains(droppingOps, c.Op) || c.Campaign != nil && c.Campaign.Next == nil

@@ -74,7 +74,7 @@ func (c *Catalog) trimProtections() {
 var protectingOps = []Op{
 	OpSetSchema, OpExtend, OpPutSegment, OpDropSegment, OpPublishSegment, OpChangeCampaign, OpPublishRestore,
 	OpPutTrigger, OpDropTrigger, OpPauseTrigger, OpResumeTrigger, OpPutSource, OpDropSource, OpPauseSource, OpResumeSource,
-	OpRotateKey, OpRewrite,
+	OpRotateKey, OpRewrite, OpChangeViews,
 }
 
 func (c *Command) mayProtect() bool {

@@ -258,6 +258,7 @@ func inheritDefinitions(now, next *schema.Schema) {
 	next.Values = now.Values
 	next.Channels = now.Channels
 	next.Originals = now.Originals
+	next.Views, next.NextView = now.Views, now.NextView
 	next.NextAttr = max(next.NextAttr, now.NextAttr)
 }
 

@@ -43,7 +43,8 @@ const (
 // a command never asks for that.
 func (c *Command) NeedsVersion() uint64 {
 	switch {
-	case c.hasNewTexts(), c.Record != nil, c.Rewrite != nil,
+	case c.hasNewTexts(), c.Record != nil, c.Rewrite != nil, c.Views != nil,
+		c.Change != nil && c.Change.Segment != nil && c.Change.Segment.Refreshes(),
 		c.Table != nil && c.Table.Table != nil && c.Table.Table.MarksColumns(),
 		c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.HasStepChannels(),
 		c.Protection != nil && c.Protection.Kind == RefusalsSubject && c.Protection.Name == tables.FactsTable,

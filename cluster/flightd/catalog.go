@@ -13,13 +13,14 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // A base is a catalog with one schema, which has no name. Its tables are contacts, the event types, the types of objects and the look-ups.
-const tableType = "TABLE"
+const tableType, viewType = "TABLE", "VIEW"
 
 // sendCatalog answers the commands that ask what there is.
 func (c *call) sendCatalog(cmd proto.Message) (err error) {
@@ -38,7 +39,7 @@ func (c *call) sendCatalog(cmd proto.Message) (err error) {
 		}
 		rows, err = c.tableRows(cmd)
 	case *pb.CommandGetTableTypes:
-		columns, rows = schema_ref.TableTypes, [][]any{{tableType}}
+		columns, rows = schema_ref.TableTypes, [][]any{{tableType}, {viewType}}
 	case *pb.CommandGetPrimaryKeys:
 		if columns = schema_ref.PrimaryKeys; cmd.Table == names.ContactsTable {
 			err = c.eachBase(cmd.Catalog, cmd.DbSchema, func(sch *schema.Schema) { rows = append(rows, []any{sch.Name, "", cmd.Table, "id", int32(1)}) })
@@ -80,7 +81,7 @@ func (c *call) eachBase(catalog, schemaPattern *string, visit func(*schema.Schem
 
 func (c *call) tableRows(cmd *pb.CommandGetTables) (rows [][]any, err error) {
 	matches, err := likePattern(cmd.TableNameFilterPattern)
-	if err != nil || len(cmd.TableTypes) > 0 && !slices.Contains(cmd.TableTypes, tableType) {
+	if err != nil {
 		return nil, err
 	}
 	catalog := cmd.Catalog
@@ -89,10 +90,14 @@ func (c *call) tableRows(cmd *pb.CommandGetTables) (rows [][]any, err error) {
 	}
 	err = c.eachBase(catalog, cmd.DbSchemaFilterPattern, func(sch *schema.Schema) {
 		for _, name := range tableNames(sch) {
-			if !matches(name) {
+			kind := tableType
+			if _, isView := sch.View(name); isView {
+				kind = viewType
+			}
+			if !matches(name) || len(cmd.TableTypes) > 0 && !slices.Contains(cmd.TableTypes, kind) {
 				continue
 			}
-			row := []any{sch.Name, "", name, tableType}
+			row := []any{sch.Name, "", name, kind}
 			if cmd.IncludeSchema {
 				row = append(row, schemaBytes(c.tableSchema(sch, name)))
 			}
@@ -118,11 +123,19 @@ func (*service) ListFlights(_ *flight.Criteria, stream flight.FlightService_List
 }
 
 func tableNames(sch *schema.Schema) []string {
-	return slices.Sorted(slices.Values(names.RelationNames(names.WritableRelations(sch))))
+	all := names.RelationNames(names.WritableRelations(sch))
+	for _, v := range sch.Views {
+		all = append(all, v.Name)
+	}
+	slices.Sort(all)
+	return all
 }
 
 func (c *call) tableSchema(sch *schema.Schema, name string) *arrow.Schema {
-	table, _ := names.FindRelation(sch, name)
+	table, isTable := names.FindRelation(sch, name)
+	if !isTable {
+		return c.session.ViewColumns(c.ctx, sch.Base, name, ast.Muster)
+	}
 	var fields []arrow.Field
 	for _, each := range c.session.TableColumns(sch, table) {
 		fields = append(fields, column(each.Name, each.Type))

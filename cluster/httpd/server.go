@@ -215,10 +215,17 @@ func lean(sch *schema.Schema) *schema.Schema {
 	lean.Segments = slices.Clone(sch.Segments)
 	lean.Values = slices.Clone(sch.Values)
 	lean.Channels = slices.Clone(sch.Channels)
-	for d := range lean.Definitions() {
-		if text := &d.Text; len(*text) > shownCondition {
+	lean.Views = slices.Clone(sch.Views)
+	shorten := func(text *string) {
+		if len(*text) > shownCondition {
 			*text = strings.ToValidUTF8((*text)[:shownCondition], "") + "…"
 		}
+	}
+	for d := range lean.Definitions() {
+		shorten(&d.Text)
+	}
+	for i := range lean.Views {
+		shorten(&lean.Views[i].Text)
 	}
 	return &lean
 }

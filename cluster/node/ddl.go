@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -108,6 +110,9 @@ func (n *Node) changeSchemaWith(ctx context.Context, name string, edit func(*sch
 			next, err := edit(now)
 			if err != nil || next == now {
 				return next, err
+			}
+			if err := relational.CheckEdit(ctx, now, next, bind.Options{Clock: n.Clock(now), Tables: n.Tables(now)}); err != nil {
+				return nil, err
 			}
 			n.markNewEventTypes(now, next)
 			req, err = n.schemas.changeWith(ctx, now, next, commandOf)

@@ -129,8 +129,21 @@ func (ls *liveSegments) alarms() (alarms []string) {
 			}
 		}
 	}
-	alarms = append(truncateAlarms(alarms), ls.localAlarms()...)
+	alarms = append(truncateAlarms(append(alarms, ls.refreshAlarms()...)), ls.localAlarms()...)
 	return append(alarms, n.member.RemoteLiveAlarms()...)
+}
+
+// refreshAlarms returns those about static segments whose last refresh has failed.
+func (ls *liveSegments) refreshAlarms() (alarms []string) {
+	for _, sch := range ls.node.cat.Bases() {
+		for i := range sch.Segments {
+			if seg := &sch.Segments[i]; seg.Failure != "" {
+				alarms = append(alarms, fmt.Sprintf("the segment %s of the base %s was last refreshed at %s: %s",
+					phrase.Name(seg.Name), phrase.Name(sch.Name), calendar.FormatTimestamp(seg.Refreshed), seg.Failure))
+			}
+		}
+	}
+	return alarms
 }
 
 // basesWithAlarms returns the bases that have a stall, or a trigger that has paused itself, by name.

@@ -16,13 +16,19 @@ import (
 // The catalog commands for a changed schema, and the life of a static segment. A static segment is created in the state Building,
 // which statements do not see, then filled, and then published under its name. So no reader sees it half filled.
 
-// schemaCommand returns the catalog command that turns one schema into the next. Segments, look-ups and lists have commands of their
-// own, so one edit changes either one of them, or anything else.
+// schemaCommand returns the catalog command that turns one schema into the next. Segments, views, look-ups and lists have commands of
+// their own, so one edit changes either one of them, or anything else.
 func schemaCommand(now, next *schema.Schema) (*catalogCommand, error) {
 	if cmd, err := tableCommand(now, next); cmd != nil || err != nil {
 		return cmd, err
 	}
 	changed, dropped := segmentDiff(now, next)
+	if views := catalog.ChangeOfViews(now, next); views != nil {
+		for _, reader := range changed {
+			views.Readers = append(views.Readers, *reader)
+		}
+		return &catalogCommand{Op: catalog.OpChangeViews, Base: now.Base, Name: now.Name, Views: views}, nil
+	}
 	if len(changed)+len(dropped) == 0 {
 		// Pure additions are sent as a difference, so that the command stays small however large the schema is.
 		if more := catalog.Extension(now, next); more != nil && !drops.FromShards(now, next) {
@@ -50,6 +56,7 @@ func withoutDefinitions(sch *schema.Schema) *schema.Schema {
 	lean.Channels = nil
 	lean.Tables = nil
 	lean.NextTable = 0
+	lean.Views, lean.NextView = nil, 0
 	return &lean
 }
 

@@ -180,9 +180,10 @@ const (
 	DescribeLookup
 	DescribeList
 	DescribeWaterfall
+	DescribeView
 )
 
-var describeText = [...]string{"", "BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "OBJECT", "LOOKUP", "LIST", "WATERFALL"}
+var describeText = [...]string{"", "BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "OBJECT", "LOOKUP", "LIST", "WATERFALL", "VIEW"}
 
 // String returns the kind as it is written; nothing for a bare name.
 func (k DescribeKind) String() string { return describeText[k] }
@@ -459,10 +460,11 @@ const (
 	ShowSources
 	ShowDefinitions
 	ShowUsage
+	ShowViews
 )
 
 var showText = [...]string{"BASES", "ATTRIBUTES", "EVENTS", "STORAGE", "SEGMENTS", "QUERIES", "LISTS", "OBJECTS", "LOOKUPS", "WATERFALLS", "TRIGGERS",
-	"TOKENS", "USERS", "GRANTS", "NODES", "GROUPS", "SOURCES", "DEFINITIONS", "USAGE"}
+	"TOKENS", "USERS", "GRANTS", "NODES", "GROUPS", "SOURCES", "DEFINITIONS", "USAGE", "VIEWS"}
 
 // String returns the kind as it is written.
 func (k ShowKind) String() string { return showText[k] }

@@ -11,6 +11,7 @@ type NamedSelect struct {
 	Query   *Select
 	// Recursive says that it stands after WITH RECURSIVE, and reads a table of its own name.
 	Recursive bool
+	View      *ViewOrigin `ast:"-"`
 }
 
 // Source is a table of FROM. Exactly one of Table, Query, Join, Values and Function is set.
@@ -224,6 +225,8 @@ func Selects(s Stmt) []*Select {
 	case *Explain:
 		return Selects(s.Stmt)
 	case *CopyTo:
+		return appendSelects(nil, s.Query)
+	case *CreateView:
 		return appendSelects(nil, s.Query)
 	case *Select:
 		return appendSelects(nil, s)

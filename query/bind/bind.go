@@ -68,6 +68,9 @@ type Options struct {
 	// Stores says that the columns of the query are stored, or used as times. A timestamp without time zone is then an instant, and
 	// one DATE minus another a duration.
 	Stores bool
+	// FollowsViews lets Inline take a condition that reads views. Its caller does not store the result, or derives it again when they
+	// change.
+	FollowsViews bool
 	// Budget is optional. It is charged as the plan grows.
 	Budget Budget
 
@@ -244,7 +247,7 @@ func bindQuery(stmt ast.Stmt, sch *schema.Schema, opt Options) (*plan.Query, err
 	}
 
 	// Rewrite the syntax first, so that the steps below meet fewer forms.
-	stmt, err = Flatten(stmt, sch)
+	stmt, err = Flatten(stmt, sch, opt.Dialect)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/query/views"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -85,7 +86,7 @@ func (b *binder) postgresArith(x *ast.Binary) (plan.Expr, error) {
 		return out, nil
 	}
 	if b.isInteger(l.E) && b.isInteger(r.E) {
-		if b.onIntegerDivision != nil && len(b.refs.path) == 0 {
+		if b.onIntegerDivision != nil && len(b.refs.path) == 0 && !views.Holds(x.OpAt) {
 			if err := b.onIntegerDivision(x); err != nil {
 				return nil, err
 			}

@@ -369,7 +369,7 @@ func (s normaliser) stored(x ast.Expr, needs *names.Needs, in func(ast.Expr) *as
 	}
 
 	// Bind the final form once more, to collect its dependencies.
-	flat, err := Flatten(in(x), s.sch)
+	flat, err := Flatten(in(x), s.sch, ast.Muster)
 	if err != nil {
 		return nil, err
 	}
@@ -385,7 +385,7 @@ func (s normaliser) bindable(x ast.Expr) (ast.Expr, error) {
 	if _, err := s.bind(x); err == nil {
 		return x, nil
 	}
-	flat, err := Flatten(s.asItem(x), s.sch)
+	flat, err := Flatten(s.asItem(x), s.sch, ast.Muster)
 	if err != nil {
 		return nil, err
 	}

@@ -9,20 +9,25 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/internal/unnest"
 	"github.com/musterdb/muster/query/phrase"
+	"github.com/musterdb/muster/query/views"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Flatten rewrites WITH, subqueries, joins and set operators into a statement over one table, with Muster's own conditions
+// Flatten rewrites views, WITH, subqueries, joins and set operators into a statement over one table, with Muster's own conditions
 // and aggregates. It returns stmt itself if there are none. Binding calls it, so a program needs it only to inspect the
 // result.
-func Flatten(stmt ast.Stmt, sch *schema.Schema) (ast.Stmt, error) {
+func Flatten(stmt ast.Stmt, sch *schema.Schema, dialect ast.Dialect) (ast.Stmt, error) {
 	if joined := ast.JoinedTo(stmt); joined != nil {
 		return nil, diag.New(diag.NotYet, joined.At, "a write with a join is no statement over one table").Because(diag.NotOnePlan)
+	}
+	stmt, err := views.Expand(stmt, sch, dialect)
+	if err != nil {
+		return nil, err
 	}
 	if err := checkStars(stmt); err != nil {
 		return nil, err
 	}
-	stmt, err := unqualifiedWrite(stmt, sch)
+	stmt, err = unqualifiedWrite(stmt, sch)
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/print"
+	"github.com/musterdb/muster/query/views"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -279,7 +280,11 @@ func (c *comparison) meaningOf(x ast.Expr, zone *calendar.Zone) (m meaning, _ er
 // bindUnnested is bind for an expression that may have subqueries.
 func (s normaliser) bindUnnested(x ast.Expr) (notedPlan, error) {
 	if s.on == nil {
-		flat, err := Flatten(&ast.Count{Where: x}, s.sch)
+		count, err := views.ExpandAsOwn(&ast.Count{Where: x}, s.sch) // what is compared is the meaning of the text around them
+		if err != nil {
+			return notedPlan{}, err
+		}
+		flat, err := Flatten(count, s.sch, ast.Muster)
 		if err != nil {
 			return notedPlan{}, err
 		}

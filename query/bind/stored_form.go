@@ -18,17 +18,17 @@ import (
 
 // Inline returns the stored form of a condition on contacts. Its subqueries are unnested.
 func Inline(cond ast.Expr, sch *schema.Schema, opt Options) (ast.Expr, error) {
-	flat, err := Flatten(&ast.Count{Where: cond}, sch)
+	flat, err := flatCondition(cond, sch, opt)
 	if err != nil {
 		return nil, err
 	}
-	return normaliser{sch: sch, opt: opt}.storedForm(flat.(*ast.Count).Where)
+	return normaliser{sch: sch, opt: opt}.storedForm(flat)
 }
 
 // WithoutImplicitCasts returns the stored form of a valid condition that has no parameters. It returns cond itself if that has no
 // implicit cast.
 func WithoutImplicitCasts(cond ast.Expr, sch *schema.Schema, opt Options) ast.Expr {
-	flat, err := Flatten(&ast.Count{Where: cond}, sch)
+	flat, err := Flatten(&ast.Count{Where: cond}, sch, ast.Muster)
 	if err != nil {
 		return cond
 	}

@@ -7,13 +7,18 @@ import (
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/views"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // Rows binds a query for the rows of a table that satisfy a condition. It selects the contact's id, or for events and
 // objects their contact and time.
 func Rows(table string, where ast.Expr, sch *schema.Schema, opt Options) (*plan.Query, error) {
-	where, err := unnest.Condition(table, where, sch)
+	count, err := views.Expand(&ast.Count{Where: where}, sch, opt.Dialect)
+	if err != nil {
+		return nil, err
+	}
+	where, err = unnest.Condition(table, count.Where, sch)
 	if err == nil {
 		where, err = Durations(where, opt.Params)
 	}

@@ -204,7 +204,7 @@ func TestComplete(t *testing.T) {
 		{"SHOW CONTACT 'c1' |", "= LIMIT"},
 		{"DROP |", "SEGMENT · ATTRIBUTE · EVENT · BASE"},
 		{"RENAME |", "SEGMENT · ATTRIBUTE"},
-		{"ALTER |", "= BASE · SEGMENT · ATTRIBUTE · EVENT · LIST · OBJECT · WATERFALL · LOOKUP · TRIGGER · CHANNEL · CAMPAIGN · TOKEN · USER"},
+		{"ALTER |", "= BASE · SEGMENT · ATTRIBUTE · EVENT · LIST · OBJECT · WATERFALL · VIEW · LOOKUP · TRIGGER · CHANNEL · CAMPAIGN · TOKEN · USER"},
 		{"DELETE |", "CONTACT · FROM"},
 		{"nonsense |", "="},
 
@@ -268,6 +268,8 @@ func TestComplete(t *testing.T) {
 		{"CREATE BASE x WITH (|", "timezone = · schema = open"},
 		{"CREATE SEGMENT x |", "= AS"},
 		{"CREATE STATIC SEGMENT x |", "= AS · FROM"},
+		{"CREATE STATIC SEGMENT x AS age > 1 |", "REFRESH EVERY"},
+		{"CREATE VIEW x AS SELECT id FROM |", "contacts"},
 		{"CREATE SEGMENT x AS |", "country · DID · NEVER DID · IN SEGMENT"},
 
 		// the beginning of a condition

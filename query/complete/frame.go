@@ -172,7 +172,7 @@ func (m *machine) baseFrame(s slot) frame {
 		f.role, f.phase, f.cmp = roleValue, pOperand, &ref{kind: schema.KindTimestamp}
 	case slotTable, slotUpdatedTable:
 		f.phase = pTable
-	case slotEvent, slotAttribute, slotSegment, slotBase, slotProperty, slotDescribe, slotObject, slotLookup, slotList, slotWaterfall, slotTrigger, slotChannel:
+	case slotEvent, slotAttribute, slotSegment, slotBase, slotProperty, slotDescribe, slotObject, slotLookup, slotList, slotWaterfall, slotView, slotTrigger, slotChannel:
 		f.phase = pName
 	case slotSegments:
 		f.role, f.phase = roleSegments, pAnyName

@@ -115,6 +115,8 @@ func (o *offers) ruledOut(later string) bool {
 	switch o.shape[0].words {
 	case "TRACK":
 		return o.ruledOutOfTrack(current, later)
+	case "CREATE STATIC SEGMENT", "CREATE OR REPLACE STATIC SEGMENT":
+		return later == "REFRESH EVERY" && current != "AS"
 	case "CREATE ATTRIBUTE":
 		return later == "AS" // a type has been written, or the offer of types has AS
 	case "CREATE OR REPLACE ATTRIBUTE":
@@ -507,6 +509,15 @@ func (o *offers) tables(f *frame) {
 			o.relation(r)
 		}
 	}
+	if o.inFrom() {
+		o.views()
+	}
+}
+
+func (o *offers) views() {
+	for _, v := range o.sch.Views {
+		o.named(KindObject, v.Name, false, "view")
+	}
 }
 
 func (o *offers) relation(r names.Relation) {
@@ -532,6 +543,8 @@ func (o *offers) namesOf(s slot) {
 		o.segmentNames()
 	case slotObject, slotLookup, slotList, slotWaterfall:
 		o.things(s)
+	case slotView:
+		o.views()
 	case slotChannel:
 		o.channels()
 	case slotTrigger:
@@ -551,6 +564,7 @@ func (o *offers) namesOf(s slot) {
 		for _, r := range names.Relations(o.sch)[1:] {
 			o.relation(r)
 		}
+		o.views()
 		o.segmentNames()
 		o.attributes(false, slices.Concat(o.sch.Attrs, schema.SystemAttributes()))
 	}

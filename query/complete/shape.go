@@ -51,6 +51,7 @@ const (
 	slotLookup
 	slotList
 	slotWaterfall
+	slotView
 	slotSegments
 	slotParts
 	slotTrigger
@@ -141,6 +142,7 @@ var hookSlots = map[string]slot{
 	"keyHook": slotID, "urlHook": slotID, "topicHook": slotID, "sourceName": slotNew, "channelName": slotChannel, "addressHook": slotAttribute, "reasonHook": slotID, "suppressedHook": slotAttribute, "settingsHook": slotNew, "secretHook": slotID, "passwordHook": slotID, "positionHook": slotID, "idsHook": slotIDs, "listValuesHook": slotIDs,
 	"fileHook": slotFile, "fieldsHook": slotFields, "assignsHook": slotAssign, "durationHook": slotDuration,
 	"segmentsHook": slotSegments, "watchedHook": slotSegments, "partsHook": slotParts, "stepsHook": slotSteps, "basketHook": slotBasket,
+	"viewOptionsHook": slotNew, "viewQueryHook": slotNew,
 	"AffinityStmt": slotBasket,
 	"optionsHook":  slotOptions, "fileOptionsHook": slotFileOptions, "sourceOptionsHook": slotFileOptions,
 	"triggerOptionsHook": slotTriggerOptions, "watchOptionsHook": slotWatchOptions, "definitionOptionsHook": slotDefinitionOptions,
@@ -157,7 +159,7 @@ var hookSlots = map[string]slot{
 // kindSlots are the slots of a name by the word before it.
 var kindSlots = map[string]slot{
 	"BASE": slotBase, "ATTRIBUTE": slotAttribute, "EVENT": slotEvent, "SEGMENT": slotSegment, "OBJECT": slotObject,
-	"LOOKUP": slotLookup, "LIST": slotList, "WATERFALL": slotWaterfall, "TRIGGER": slotTrigger,
+	"LOOKUP": slotLookup, "LIST": slotList, "WATERFALL": slotWaterfall, "VIEW": slotView, "TRIGGER": slotTrigger,
 }
 
 // slotAfter are the words that say more about their slot than its hook does.
@@ -170,8 +172,9 @@ var slotAfter = map[string]slot{
 var narrowed = map[string][]clause{
 	"CREATE SEGMENT":      {{"AS", slotCondition, true}, {"WITH", slotSegmentOptions, false}},
 	"CREATE LIVE SEGMENT": {{"AS", slotCondition, true}, {"REFRESH EVERY", slotDuration, false}, {"WITH", slotSegmentOptions, false}},
-	"CREATE STATIC SEGMENT": {{"AS", slotCondition, false}, {"FROM", slotFile, false}, {"WITH", slotFileOptions, false},
+	"CREATE STATIC SEGMENT": {{"AS", slotCondition, false}, {"FROM", slotFile, false}, {"REFRESH EVERY", slotDuration, false}, {"WITH", slotFileOptions, false},
 		{"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
+	"CREATE VIEW": {{"AS SELECT", slotItems, true}, {"FROM", slotTable, true}, {"WHERE", slotCondition, false}, {"GROUP BY", slotGroup, false}},
 	"CREATE LIST": {{"FROM", slotFile, false}, {"WITH", slotFileOptions, false}, {"ON ERROR SKIP", noSlot, false}, {"REJECTS TO", slotFile, false}},
 	"CREATE LOOKUP": {{"KEY", slotNew, true}, {"AS AFFINITY", slotBasket, true}, {"AMONG", slotCondition, false}, {"LIMIT", slotNumber, false},
 		{"AS OF", slotInstant, false}},

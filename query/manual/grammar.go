@@ -15,14 +15,15 @@ var conditions string
 var hookNames = map[string]string{
 	"cond": "condition", "need": "condition", "key": "value", "file": "value", "number": "int", "type": "typeName", "order": "orders",
 	"fields": "fields", "ids": "values", "contacts": "values", "listValues": "values", "group": "groups", "url": "value", "replay": "value",
-	"topic": "value", "password": "value", "secret": "value", "stored": "condition", "position": "text",
+	"topic": "value", "password": "value", "secret": "value", "stored": "condition", "position": "text", "viewQuery": "query",
 }
 
 // narrowed are the statements of which the parser's production takes more than the statement may say, so that the
 // mistake can be told by its name.
 var narrowed = map[string]string{
 	"createSegmentStatement": `"CREATE" (("OR" "REPLACE" "SEGMENT" | "SEGMENT" ifNotExists) name "AS" condition ("WITH" segmentOptions)?` +
-		` | ("OR" "REPLACE" "STATIC" "SEGMENT" | "STATIC" "SEGMENT" ifNotExists) name (body | ("AS" condition | members) "WITH" segmentOptions)` +
+		` | ("OR" "REPLACE" "STATIC" "SEGMENT" | "STATIC" "SEGMENT" ifNotExists) name (body | ("AS" condition | members) "WITH" segmentOptions` +
+		` | "AS" condition "REFRESH" "EVERY" duration ("WITH" segmentOptions)?)` +
 		` | ("OR" "REPLACE" "LIVE" "SEGMENT" | "LIVE" "SEGMENT" ifNotExists) name "AS" condition ("REFRESH" "EVERY" duration)? ("WITH" segmentOptions)?)`,
 	"trackStatement":          `"TRACK" name "FOR" value ("AT" (value | "now" "(" ")" (("+" | "-") duration)?))? ("ID" value)? ("(" assigns? ")")?`,
 	"trackContactsStatement":  `"TRACK" name "FOR" "contacts" "WHERE" condition "ID" value ("(" assigns? ")")? "AGAIN"?`,
@@ -41,7 +42,7 @@ var (
 	clause     = regexp.MustCompile(`\b([A-Z][A-Za-z]*?)Clause\b`)
 	hook       = regexp.MustCompile(`\b([a-zA-Z]+?)Hook\b`)
 	replacing  = regexp.MustCompile(`\("OR" "REPLACE"\)\? ("[A-Z]+") ifNotExists`) // the two exclude each other
-	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|object|lookup|list|table|trigger|channel|campaign|row|source|principal)Name\b`)
+	nameOf     = regexp.MustCompile(`\b(?:any|base|attribute|event|property|segment|waterfall|view|object|lookup|list|table|trigger|channel|campaign|row|source|principal)Name\b`)
 )
 
 // Grammar returns the language's grammar as EBNF: X? may be left out, X* repeats. Statements and conditions are the parser's own

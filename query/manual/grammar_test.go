@@ -174,7 +174,7 @@ var beyondGrammar = []string{
 	"means zero times and takes no number of times", "AS names the event of a DID clause for the WITHOUT after it",
 	"the first step has no step before it", "the window of a step counts from the step before it",
 	"a window belongs to the clause directly before it", "a window directly after", "this aggregate has a window inside its brackets already",
-	"events are asked by DID",
+	"events are asked by DID", "a view has the clock of the statement that reads it",
 }
 
 // twoWindows breaks the first of these rules with another message, since the parser reads it as WITHIN … BEFORE and an instant.
@@ -191,6 +191,10 @@ func TestGrammarIsTheParsers(t *testing.T) {
 		text := strings.Join(d.production("statement", nil), " ")
 		// Only the first SELECT tries both readings of DISTINCT before a bracket. In the others it is the function.
 		if strings.Contains(text, " SELECT DISTINCT (") {
+			continue
+		}
+		// The grammar is that of Muster's dialect.
+		if strings.Contains(text, "( dialect = postgresql )") {
 			continue
 		}
 		if twoWindows.MatchString(text) {

@@ -102,7 +102,11 @@ func RelationNames(relations []Relation) []string {
 
 // UnknownRelation is the error of a table that does not exist, with what may have been meant.
 func UnknownRelation(sch *schema.Schema, n ast.Ident) *diag.Error {
-	return unknownAmong(Relations(sch), sch, n)
+	all := Relations(sch)
+	for _, v := range sch.Views {
+		all = append(all, Relation{Name: v.Name})
+	}
+	return unknownAmong(all, sch, n)
 }
 
 // NotInShards is the error of a FROM that names neither contacts nor events or objects, where one plan of the shards is to read it.
@@ -123,6 +127,9 @@ func UnknownTarget(sch *schema.Schema, n ast.Ident) *diag.Error {
 	if _, isList := sch.Table(n.Name, true); isList {
 		return diag.New(diag.Name, n.At, "%s is a list, which can only be read as a table", phrase.Name(n.Name)).
 			WithHint("write ALTER LIST %s ADD … or REMOVE …", phrase.Name(n.Name))
+	}
+	if _, isView := sch.View(n.Name); isView {
+		return diag.New(diag.Name, n.At, "%s is a view, which holds no data", phrase.Name(n.Name)).WithHint("write to the table that it reads")
 	}
 	if IsChoices(sch, n.Name) {
 		return diag.New(diag.Name, n.At, "%s takes only SELECT, and DELETE FROM without RETURNING", ChoicesTable).
@@ -146,4 +153,13 @@ func unknownAmong(relations []Relation, sch *schema.Schema, n ast.Ident) *diag.E
 		return e.WithHint("the only table is contacts; the base has no events yet")
 	}
 	return e.WithHint("the tables are %s", phrase.List(all))
+}
+
+// UnknownView is the error of a name that no view has.
+func UnknownView(sch *schema.Schema, n ast.Ident) error {
+	var all []string
+	for _, v := range sch.Views {
+		all = append(all, v.Name)
+	}
+	return phrase.Unknown(n.At, "view", n.Name, all)
 }

@@ -17,7 +17,7 @@ import (
 // binds more tightly. The tree says these in Muster's words. Functions stay calls under PostgreSQL's names, for the binder.
 
 // StatementIn is Statement for a caller who writes a dialect. It also returns the dialect that the statement has, in which it must be
-// bound. Only queries, their COPY, INSERT, UPDATE and DELETE FROM can have PostgreSQL's, since a stored text says its own dialect
+// bound. Only queries, their COPY, INSERT, UPDATE, DELETE FROM and views can have PostgreSQL's, since a stored text says its own dialect
 // (ast.InPostgreSQL).
 func StatementIn(text string, d ast.Dialect) (ast.Stmt, ast.Dialect, error) {
 	return WithTrees(text, d, nil)
@@ -32,6 +32,10 @@ func WithTrees(text string, d ast.Dialect, trees map[string]string) (ast.Stmt, a
 	}
 	if err != nil {
 		return nil, d, err
+	}
+	if s.isAboutView() {
+		d = s.dialectOfView(asked)
+		asked = d
 	}
 	s.asked = asked
 	s.trees = trees

@@ -13,7 +13,7 @@ import (
 
 // The word for a kind is itself the name if no name follows it.
 type describeStmt struct {
-	Kind string        `parser:"'DESCRIBE' ( (?= Ident ( Ident | Quoted ) ) @( 'BASE' | 'ATTRIBUTE' | 'EVENT' | 'SEGMENT' | 'OBJECT' | 'LOOKUP' | 'LIST' | 'WATERFALL' ) )?"`
+	Kind string        `parser:"'DESCRIBE' ( (?= Ident ( Ident | Quoted ) ) @( 'BASE' | 'ATTRIBUTE' | 'EVENT' | 'SEGMENT' | 'OBJECT' | 'LOOKUP' | 'LIST' | 'WATERFALL' | 'VIEW' ) )?"`
 	Name describedHook `parser:"@@"`
 }
 
@@ -22,12 +22,12 @@ func (s *describeStmt) node() (ast.Stmt, error) {
 }
 
 type showStmt struct {
-	What string `parser:"'SHOW' @( 'BASES' | 'ATTRIBUTES' | 'EVENTS' | 'STORAGE' | 'USAGE' | 'QUERIES' | 'LISTS' | 'OBJECTS' | 'LOOKUPS' | 'WATERFALLS' | 'TRIGGERS' | 'SOURCES' | 'DEFINITIONS' | 'TOKENS' | 'USERS' | 'GRANTS' | 'NODES' | 'GROUPS' )"`
+	What string `parser:"'SHOW' @( 'BASES' | 'ATTRIBUTES' | 'EVENTS' | 'STORAGE' | 'USAGE' | 'QUERIES' | 'LISTS' | 'OBJECTS' | 'LOOKUPS' | 'WATERFALLS' | 'VIEWS' | 'TRIGGERS' | 'SOURCES' | 'DEFINITIONS' | 'TOKENS' | 'USERS' | 'GRANTS' | 'NODES' | 'GROUPS' )"`
 }
 
 var showKinds = map[string]ast.ShowKind{
 	"BASES": ast.ShowBases, "ATTRIBUTES": ast.ShowAttributes, "EVENTS": ast.ShowEvents, "STORAGE": ast.ShowStorage, "QUERIES": ast.ShowQueries,
-	"LISTS": ast.ShowLists, "OBJECTS": ast.ShowObjects, "LOOKUPS": ast.ShowLookups, "WATERFALLS": ast.ShowWaterfalls, "TRIGGERS": ast.ShowTriggers,
+	"LISTS": ast.ShowLists, "OBJECTS": ast.ShowObjects, "LOOKUPS": ast.ShowLookups, "WATERFALLS": ast.ShowWaterfalls, "VIEWS": ast.ShowViews, "TRIGGERS": ast.ShowTriggers,
 	"TOKENS": ast.ShowTokens, "USERS": ast.ShowUsers, "GRANTS": ast.ShowGrants, "NODES": ast.ShowNodes, "GROUPS": ast.ShowGroups, "SOURCES": ast.ShowSources,
 	"DEFINITIONS": ast.ShowDefinitions, "USAGE": ast.ShowUsage,
 }
@@ -142,7 +142,7 @@ func (h *describedHook) Parse(toks *lexer.PeekingLexer) error {
 
 var describeKinds = map[string]ast.DescribeKind{
 	"BASE": ast.DescribeBase, "ATTRIBUTE": ast.DescribeAttribute, "EVENT": ast.DescribeEvent, "SEGMENT": ast.DescribeSegment,
-	"OBJECT": ast.DescribeObject, "LOOKUP": ast.DescribeLookup, "LIST": ast.DescribeList, "WATERFALL": ast.DescribeWaterfall,
+	"OBJECT": ast.DescribeObject, "LOOKUP": ast.DescribeLookup, "LIST": ast.DescribeList, "WATERFALL": ast.DescribeWaterfall, "VIEW": ast.DescribeView,
 }
 
 // clauseNamed returns the clause that begins with a word, or -1.

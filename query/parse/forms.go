@@ -50,6 +50,8 @@ func dispatch(p *parser) (*form, error) {
 		return forms["CREATE ATTRIBUTE AS"], nil
 	case pair == "SHOW EVENT" && isWord(p.ahead(2), "ROLES"):
 		return forms["SHOW EVENT ROLES"], nil
+	case pair == "ALTER TABLE" && p.renamesTable():
+		return forms["ALTER VIEW"], nil
 	case first == "TRACK":
 		return trackForm(p)
 	case isWord(p.ahead(3), "SOURCE") && forms[pair+" OF SOURCE"] != nil:

@@ -170,6 +170,10 @@ type grammar struct {
 	AlterSegment    *alterSegmentStmt    `parser:"| @@"`
 	CreateWaterfall *createWaterfallStmt `parser:"| @@"`
 	AlterWaterfall  *alterWaterfallStmt  `parser:"| @@"`
+	CreateView      *createViewStmt      `parser:"| @@"`
+	DropView        *dropViewStmt        `parser:"| @@"`
+	RenameView      *renameViewStmt      `parser:"| @@"`
+	AlterView       *alterViewStmt       `parser:"| @@"`
 	Versions        *versionsStmt        `parser:"| @@"`
 	Overlap         *overlapStmt         `parser:"| @@"`
 	Funnel          *funnelStmt          `parser:"| @@"`

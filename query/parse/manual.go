@@ -32,7 +32,7 @@ var unlisted = regexp.MustCompile(strings.Join([]string{
 	` \| \w+Mistake`, ` restHook`, // hooks that only serve messages
 	`\(\?= (?:[^()]|\([^()]*\))*\) `, // look-aheads
 	` fetchHook\?`, ` namedWindowsHook\?`,
-	` \("AS" "OF" earlyHook\)\?`, ` \| "ANALYSE"`, // second ways to write the same
+	` \("AS" "OF" earlyHook\)\?`, ` \| "ANALYSE"`, ` \| "TABLE"`, // second ways to write the same
 }, "|"))
 
 // loneWord and doubled match the brackets that have no use once unlisted is gone.

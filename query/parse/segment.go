@@ -177,8 +177,12 @@ func (s *createSegmentStmt) node() (ast.Stmt, error) {
 	if s.Refresh != nil {
 		n.Refresh = s.Refresh.X
 	}
-	if n.Refresh != nil && n.Kind != ast.SegmentLive {
-		return nil, syntax(n.Refresh.At, "only a LIVE segment is refreshed").hint("write CREATE LIVE SEGMENT %s …, or leave REFRESH EVERY out", print.Name(n.Name))
+	if n.Refresh != nil && n.Kind == ast.SegmentPlain {
+		return nil, syntax(n.Refresh.At, "only a LIVE or a STATIC segment is refreshed").
+			hint("write CREATE STATIC SEGMENT %s …, or leave REFRESH EVERY out", print.Name(n.Name))
+	}
+	if n.Refresh != nil && n.Kind == ast.SegmentStatic && n.Where == nil {
+		return nil, syntax(n.Refresh.At, "only a segment with a condition is refreshed").hint("write AS and a condition, or leave REFRESH EVERY out")
 	}
 	if n.Kind != ast.SegmentStatic && n.Where == nil {
 		return nil, syntax(spanOf(&s.Body.Tokens[0]), "only a STATIC segment holds a list of contacts").
@@ -220,19 +224,16 @@ func orReplace(p *parser) (*form, error) {
 		if next := p.ahead(4); !isWord(next, "SEGMENT") {
 			return nil, syntax(spanOf(next), "expected SEGMENT after %s but found %s", kind, describe(next))
 		}
-		if kind == "LIVE" {
-			return forms["CREATE LIVE"], nil
-		}
-		return segment, nil
-	case "WATERFALL", "LIST", "LOOKUP", "TRIGGER", "CAMPAIGN", "SOURCE", "CHANNEL":
+		return forms["CREATE "+kind], nil
+	case "WATERFALL", "VIEW", "LIST", "LOOKUP", "TRIGGER", "CAMPAIGN", "SOURCE", "CHANNEL":
 		return forms["CREATE OR "+kind], nil
 	case "BASE", "ATTRIBUTE", "EVENT", "OBJECT":
-		return nil, syntax(spanOf(p.ahead(1)).To(spanOf(p.ahead(2))), "OR REPLACE is for segments, waterfalls, named values, lists, look-ups of AFFINITY, triggers and sources only").
+		return nil, syntax(spanOf(p.ahead(1)).To(spanOf(p.ahead(2))), "OR REPLACE is for segments, waterfalls, views, named values, lists, look-ups of AFFINITY, triggers and sources only").
 			hint("what the %s holds would be lost: DROP it and CREATE it anew", strings.ToLower(kind))
 	}
 	p.advance()
 	p.advance()
 	p.advance()
-	return nil, p.expected("SEGMENT, STATIC SEGMENT, LIVE SEGMENT, WATERFALL, LIST, LOOKUP, TRIGGER or SOURCE after CREATE OR REPLACE").
-		suggest("SEGMENT", "STATIC", "LIVE", "WATERFALL", "LIST", "LOOKUP", "TRIGGER", "SOURCE", "CHANNEL")
+	return nil, p.expected("SEGMENT, STATIC SEGMENT, LIVE SEGMENT, WATERFALL, VIEW, LIST, LOOKUP, TRIGGER or SOURCE after CREATE OR REPLACE").
+		suggest("SEGMENT", "STATIC", "LIVE", "WATERFALL", "VIEW", "LIST", "LOOKUP", "TRIGGER", "SOURCE", "CHANNEL")
 }

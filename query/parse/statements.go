@@ -16,7 +16,7 @@ var forms = map[string]*form{
 	"DELETE FROM": {"DELETE FROM contacts | event WHERE condition [NOW [SUPPRESS (attribute, …)]]",
 		[]clause{{words: "DELETE FROM"}, {words: "WHERE", joins: "AND OR"}, returningClause, {words: "WITH (", silent: true}}, production[deleteEventsStmt](), nil},
 	"CREATE SEGMENT": {segmentShape, segmentClauses("CREATE SEGMENT"), production[createSegmentStmt](), segmentHints},
-	"CREATE STATIC":  {segmentShape, segmentClauses("CREATE STATIC SEGMENT"), production[createSegmentStmt](), segmentHints},
+	"CREATE STATIC":  {segmentShape, segmentClauses("CREATE STATIC SEGMENT", clause{words: "REFRESH EVERY"}), production[createSegmentStmt](), segmentHints},
 	"CREATE LIVE": {segmentShape, segmentClauses("CREATE LIVE SEGMENT", clause{words: "REFRESH EVERY"}),
 		production[createSegmentStmt](), segmentHints},
 	"CREATE OR": {segmentShape, segmentClauses("CREATE OR REPLACE"), production[createSegmentStmt](), segmentHints},
@@ -29,7 +29,13 @@ var forms = map[string]*form{
 	"AFFINITY": {affinityShape, affinityClauses, production[affinityStmt](), affinityHints},
 	"WATCH SEGMENT": {watchShape, []clause{{words: "WATCH SEGMENT", joins: ","}, {words: "FROM"}, {words: "WITH ("}},
 		production[watchStmt](), watchHints},
-	"CREATE OBJECT":    {"CREATE OBJECT name (property type, …)", []clause{{words: "CREATE OBJECT"}, {words: "("}}, production[createObjectStmt](), objectHints},
+	"CREATE OBJECT":  {"CREATE OBJECT name (property type, …)", []clause{{words: "CREATE OBJECT"}, {words: "("}}, production[createObjectStmt](), objectHints},
+	"CREATE VIEW":    createViewForm("CREATE VIEW"),
+	"CREATE OR VIEW": createViewForm("CREATE OR REPLACE VIEW"),
+	"DROP VIEW":      {"DROP VIEW [IF EXISTS] name [CASCADE]", []clause{{words: "DROP VIEW"}, {words: "CASCADE"}}, production[dropViewStmt](), nil},
+	"RENAME VIEW":    {"RENAME VIEW name TO name", []clause{{words: "RENAME VIEW"}, {words: "TO", need: true}}, production[renameViewStmt](), nil},
+	"ALTER VIEW": {"ALTER VIEW name RENAME TO name", []clause{{words: "ALTER VIEW"}, {words: "RENAME TO", need: true}}, production[alterViewStmt](),
+		map[string]string{"AS": "write CREATE OR REPLACE VIEW name AS SELECT …"}},
 	"CREATE LOOKUP":    lookupForm("CREATE LOOKUP"),
 	"CREATE OR LOOKUP": lookupForm("CREATE OR REPLACE LOOKUP"),
 	"CREATE LIST":      {listShape, []clause{{words: "CREATE LIST"}, {words: "("}, definitionOptions}, production[createListStmt](), nil},
@@ -60,7 +66,7 @@ var forms = map[string]*form{
 		[]clause{{words: "ALTER WATERFALL"}, {words: "WITH (", need: true}},
 		production[alterWaterfallStmt](), map[string]string{"AS": changeParts, "ADD": changeParts, "REMOVE": changeParts, "DROP": changeParts}},
 	"SHOW VERSIONS": versionsForm("SHOW"), "DROP VERSIONS": versionsForm("DROP"),
-	"DESCRIBE": {"DESCRIBE contacts, or DESCRIBE [BASE | ATTRIBUTE | EVENT | SEGMENT | OBJECT | LOOKUP | LIST | WATERFALL] name",
+	"DESCRIBE": {"DESCRIBE contacts, or DESCRIBE [BASE | ATTRIBUTE | EVENT | SEGMENT | OBJECT | LOOKUP | LIST | WATERFALL | VIEW] name",
 		[]clause{{words: "DESCRIBE"}}, production[describeStmt](), nil},
 	"SHOW CONTACT": {"SHOW CONTACT 'id' [LIMIT n]", []clause{{words: "SHOW CONTACT"}, {words: "LIMIT"}}, production[showContactStmt](), nil},
 	"SHOW HISTORY": {"SHOW HISTORY OF SEGMENT name [LIMIT days]", []clause{{words: "SHOW HISTORY OF SEGMENT"}, {words: "LIMIT"}}, production[showHistoryStmt](), nil},
@@ -105,7 +111,7 @@ var forms = map[string]*form{
 		production[copyFromStmt](), map[string]string{"TO": "a file is written by COPY (SELECT …) TO 'file.csv'"}},
 	"COPY (": {copyToShape,
 		[]clause{{words: "COPY"}, {words: "(", need: true}, {words: "TO", need: true}, {words: "WITH ("}}, production[copyToStmt](), nil},
-	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | OBJECTS | LOOKUPS | LISTS | TRIGGERS | SOURCES | DEFINITIONS | STORAGE | USAGE | QUERIES | TOKENS | USERS | GRANTS | NODES | GROUPS | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
+	"SHOW": {"SHOW BASES | ATTRIBUTES | EVENTS | SEGMENTS | WATERFALLS | VIEWS | OBJECTS | LOOKUPS | LISTS | TRIGGERS | SOURCES | DEFINITIONS | STORAGE | USAGE | QUERIES | TOKENS | USERS | GRANTS | NODES | GROUPS | CONTACT 'id'", []clause{{words: "SHOW"}}, production[showStmt](), nil},
 
 	"CREATE TRIGGER":    createTriggerForm("CREATE TRIGGER"),
 	"CREATE OR TRIGGER": createTriggerForm("CREATE OR REPLACE TRIGGER"),
@@ -187,15 +193,15 @@ var firstWords = []string{"COUNT", "SELECT", "CREATE", "USE", "ALTER", "DROP", "
 	"WATCH", "PAUSE", "RESUME", "RESEND", "ROTATE", "SHOW", "DESCRIBE", "EXPLAIN", "KILL", "GRANT", "REVOKE", "UNSUPPRESS", "TEST", "UNSUBSCRIBE", "SUBSCRIBE", "SEND", "CANCEL", "REPORT"}
 
 // namedKinds are the kinds of things that have names.
-var namedKinds = []string{"BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "WATERFALL", "OBJECT", "LOOKUP", "LIST"}
+var namedKinds = []string{"BASE", "ATTRIBUTE", "EVENT", "SEGMENT", "WATERFALL", "VIEW", "OBJECT", "LOOKUP", "LIST"}
 
 // secondWords are the words that follow a first word that needs one.
 var secondWords = map[string][]string{
 	"CREATE": append(slices.Clone(namedKinds), "TRIGGER", "CAMPAIGN", "CHANNEL", "SOURCE", "TOKEN", "USER"), "DROP": append(slices.Clone(namedKinds), "TRIGGER", "CAMPAIGN", "CHANNEL", "SOURCE", "PARKED", "VERSIONS", "TOKEN", "USER"),
 	"SEND": {"CAMPAIGN"}, "CANCEL": {"CAMPAIGN"}, "REPORT": {"CAMPAIGN", "CAMPAIGNS", "TRIGGER", "LIFT"},
 	"PAUSE": {"TRIGGER", "SOURCE", "CAMPAIGN"}, "RESUME": {"TRIGGER", "SOURCE", "CAMPAIGN"}, "RESEND": {"PARKED"}, "ROTATE": {"SECRET", "KEY"},
-	"RENAME": namedKinds, "ALTER": {"BASE", "ATTRIBUTE", "EVENT", "OBJECT", "SEGMENT", "WATERFALL", "LOOKUP", "LIST", "TRIGGER", "CAMPAIGN", "CHANNEL", "TOKEN", "USER"}, "TEST": {"TRIGGER"},
+	"RENAME": namedKinds, "ALTER": {"BASE", "ATTRIBUTE", "EVENT", "OBJECT", "SEGMENT", "WATERFALL", "VIEW", "LOOKUP", "LIST", "TRIGGER", "CAMPAIGN", "CHANNEL", "TOKEN", "USER"}, "TEST": {"TRIGGER"},
 	"UPSERT": {"CONTACT", "OBJECT", "LOOKUP"}, "DELETE": {"CONTACT", "OBJECT", "LOOKUP", "FROM"}, "WATCH": {"SEGMENT"}, "MERGE": {"CONTACT"},
-	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "SOURCES", "PARKED", "HELD", "STORAGE", "USAGE", "QUERIES", "CONTACT", "HISTORY",
+	"SHOW": {"BASES", "ATTRIBUTES", "EVENTS", "SEGMENTS", "WATERFALLS", "VIEWS", "OBJECTS", "LOOKUPS", "LISTS", "TRIGGERS", "SOURCES", "PARKED", "HELD", "STORAGE", "USAGE", "QUERIES", "CONTACT", "HISTORY",
 		"TOKENS", "USERS", "GRANTS", "AUDIT", "NODES", "GROUPS", "DEFINITIONS", "VERSIONS", "CAMPAIGNS", "CHANNELS", "REFUSALS"},
 }

@@ -47,11 +47,12 @@ var strangeSeconds = map[string]string{
 	"SHOW TABLES": "write SHOW EVENTS, and DESCRIBE contacts for the attributes", "SHOW CONTACTS": "write SELECT * FROM contacts LIMIT 10",
 	"SHOW COLUMNS": "write SHOW ATTRIBUTES, or DESCRIBE and the name of an event", "SHOW DATABASES": "write SHOW BASES",
 	"SHOW PROCESSLIST": "write SHOW QUERIES", "SHOW SEGMENT": "write DESCRIBE SEGMENT name, or SHOW SEGMENTS",
-	"CREATE TABLE": "write CREATE EVENT name (property type, …) for what contacts do, CREATE LOOKUP name (column type, …) KEY sku for products and the like, or CREATE ATTRIBUTE name type",
-	"CREATE VIEW":  "write CREATE SEGMENT name AS condition", "CREATE DATABASE": "write CREATE BASE name",
+	"CREATE TABLE":        "write CREATE EVENT name (property type, …) for what contacts do, CREATE LOOKUP name (column type, …) KEY sku for products and the like, or CREATE ATTRIBUTE name type",
+	"CREATE MATERIALIZED": "a view holds no data: write CREATE VIEW, or CREATE STATIC SEGMENT name AS condition REFRESH EVERY 1h",
+	"SHOW VIEW":           "write DESCRIBE VIEW name, or SHOW VIEWS", "CREATE DATABASE": "write CREATE BASE name",
 	"CREATE INDEX": "there are no indexes to create: every attribute can be asked", "CREATE UNIQUE": "there are no indexes to create: every attribute can be asked",
 	"CREATE COLUMN": "write CREATE ATTRIBUTE name type", "ALTER TABLE": "write CREATE ATTRIBUTE name type, DROP ATTRIBUTE name or ALTER EVENT name …",
-	"DROP TABLE": "write DROP EVENT name", "DROP COLUMN": "write DROP ATTRIBUTE name", "DROP VIEW": "write DROP SEGMENT name",
+	"DROP TABLE": "write DROP EVENT name", "DROP COLUMN": "write DROP ATTRIBUTE name",
 	"DROP LIVE": "write DROP SEGMENT name", "DROP STATIC": "write DROP SEGMENT name",
 	"DROP DATABASE": "write DROP BASE name", "DELETE CONTACTS": "write DELETE CONTACT 'id'",
 	"CREATE COHORT": "write CREATE SEGMENT name AS condition", "SHOW WATERFALL": "write DESCRIBE WATERFALL name, or SHOW WATERFALLS",
@@ -117,7 +118,7 @@ var segmentHints = map[string]string{
 	"LIMIT": "a segment is a set without an order", "GROUP": "a segment is a condition",
 }
 
-const segmentShape = "CREATE [OR REPLACE] SEGMENT name AS condition, CREATE STATIC SEGMENT name AS condition | FROM 'file' | ('id', …), CREATE LIVE SEGMENT name AS condition [REFRESH EVERY 1h]"
+const segmentShape = "CREATE [OR REPLACE] SEGMENT name AS condition, CREATE STATIC SEGMENT name AS condition [REFRESH EVERY 1h] | FROM 'file' | ('id', …), CREATE LIVE SEGMENT name AS condition [REFRESH EVERY 1h]"
 
 // definitionOptions is the last clause of a segment, a waterfall and a list. It is rare, so errors do not offer it.
 var definitionOptions = clause{words: "WITH (", silent: true}

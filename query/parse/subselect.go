@@ -273,7 +273,8 @@ func (p *parser) inSubquery(x ast.Expr, not bool) (ast.Expr, error) {
 func (p *parser) refuseSubselects(s ast.Stmt) (err error) {
 	switch s := s.(type) {
 	case *ast.Select, *ast.CopyTo, *ast.Count, *ast.Insert, *ast.Update, *ast.DeleteContacts, *ast.DeleteEvents, *ast.CreateSegment, *ast.CreateWaterfall,
-		*ast.CreateValue, *ast.TrackContacts, *ast.Explain, *ast.ExplainContact, *ast.CreateCampaign, *ast.AlterCampaign, *ast.CreateChannel, *ast.AlterChannel:
+		*ast.CreateValue, *ast.TrackContacts, *ast.Explain, *ast.ExplainContact, *ast.CreateCampaign, *ast.AlterCampaign, *ast.CreateChannel, *ast.AlterChannel,
+		*ast.CreateView:
 		return nil
 	case *ast.CreateTrigger:
 		if s.Event == nil {

@@ -34,6 +34,12 @@ func (p *printer) stmt(s ast.Stmt) {
 		p.created("ATTRIBUTE ", s.IfNotExists, s.Name)
 		p.optional(" AS ", s.X, levelOr)
 		p.withOptions(s.Options)
+	case *ast.CreateView:
+		p.createView(s)
+	case *ast.DropView:
+		p.dropView(s)
+	case *ast.RenameView:
+		p.renameView(s)
 	case *ast.CreateEvent:
 		p.createEvent(s)
 	case *ast.AlterAttribute:

@@ -60,6 +60,13 @@ const maxCTETies = 8
 
 // namedTable translates one use of a name of WITH.
 func (p *planner) namedTable(named *namedSelect) (relation, error) {
+	if named.View != nil && named.View.Dialect != p.opt.Dialect {
+		leave, err := p.enterDialect(named.View.Dialect)
+		defer leave()
+		if err != nil {
+			return relation{}, err
+		}
+	}
 	switch {
 	case named.shared != nil:
 		return p.readCTE(named.shared), nil

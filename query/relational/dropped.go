@@ -21,7 +21,7 @@ func CheckDropped(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema, 
 	}
 	s := selectToCheck(stmt)
 	if flat == stmt {
-		flat, _ = bind.Flatten(stmt, sch) // what cannot be flattened loses nothing
+		flat, _ = bind.Flatten(stmt, sch, opt.Dialect) // what cannot be flattened loses nothing
 	}
 	if s == nil || flat == nil {
 		return nil

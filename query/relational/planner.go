@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/typing"
+	"github.com/musterdb/muster/query/views"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -106,7 +107,10 @@ func PlanSelect(ctx context.Context, s *ast.Select, sch *schema.Schema, opt bind
 
 // translateStatement binds a SELECT, and returns its operators before they are optimised.
 func (p *planner) translateStatement(s *ast.Select) (relation, error) {
-	s, err := names.ResolveQualified(s, p.sch)
+	s, err := views.Expand(s, p.sch, p.opt.Dialect)
+	if err == nil {
+		s, err = names.ResolveQualified(s, p.sch)
+	}
 	if err != nil {
 		return relation{}, err
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/internal/oneplan"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/query/views"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -38,6 +39,11 @@ func planWhatIsRead(ctx context.Context, stmt, flat ast.Stmt, sch *schema.Schema
 			err = CheckDropped(ctx, stmt, flat, sch, opt)
 		}
 		return Statement{Query: q}, err
+	}
+	// A view in FROM looks like a table, so only the expanded statement shows that operators may apply.
+	s, err := views.Expand(s, sch, opt.Dialect)
+	if err != nil {
+		return Statement{}, err
 	}
 	q, choice, err := Choose(s, bindOnePlan)
 	if !choice.NeedsOperators() {

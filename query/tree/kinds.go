@@ -65,9 +65,9 @@ var words = map[reflect.Type][]string{
 	reflect.TypeFor[ast.PeriodKind]():   {"today", "yesterday", "this", "last", "range"},
 	reflect.TypeFor[ast.SegmentKind]():  {"plain", "static", "live"},
 	reflect.TypeFor[ast.ExplainMode]():  {"plan", "analyze", "english", "json"},
-	reflect.TypeFor[ast.DescribeKind](): {"any", "base", "attribute", "event", "segment", "object", "lookup", "list", "waterfall"},
+	reflect.TypeFor[ast.DescribeKind](): {"any", "base", "attribute", "event", "segment", "object", "lookup", "list", "waterfall", "view"},
 	reflect.TypeFor[ast.ObjectKind]():   {"base", "attribute", "event", "segment", "object", "lookup", "list", "waterfall"},
-	reflect.TypeFor[ast.ShowKind]():     {"bases", "attributes", "events", "storage", "segments", "queries", "lists", "objects", "lookups", "waterfalls", "triggers", "tokens", "users", "grants", "nodes", "groups", "sources", "definitions", "usage"},
+	reflect.TypeFor[ast.ShowKind]():     {"bases", "attributes", "events", "storage", "segments", "queries", "lists", "objects", "lookups", "waterfalls", "triggers", "tokens", "users", "grants", "nodes", "groups", "sources", "definitions", "usage", "views"},
 	reflect.TypeFor[ast.WindowKind](): {
 		"within", "within_after", "within_before", "within_next", "between_ago", "before_ago", "since", "before", "during", "each_of",
 	},
@@ -90,7 +90,7 @@ var fieldNames = map[string]string{
 
 // skipped are fields that are no part of what a tree says.
 func skipped(f reflect.StructField) bool {
-	return f.Type == spanType
+	return f.Type == spanType || f.Tag.Get("ast") == "-"
 }
 
 // nameOf returns the JSON name of a field: AsOf is as_of.

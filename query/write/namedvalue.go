@@ -18,6 +18,11 @@ func CreateValue(s *ast.CreateValue, sch *schema.Schema, opt bind.Options) (*sch
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
+	written, err := keepWritten(s, sch, opt, false, s.X)
+	if err != nil {
+		return nil, err
+	}
+	opt.FollowsViews = true
 	inlined, err := bind.Inline(&ast.IsNull{X: s.X, At: s.X.Span()}, sch, opt) // Inline takes conditions
 	if err != nil {
 		return nil, err
@@ -33,6 +38,7 @@ func CreateValue(s *ast.CreateValue, sch *schema.Schema, opt bind.Options) (*sch
 		return nil, err
 	}
 	setNeeds(out, needs)
+	written.storeIn(out)
 	old, replaces := sch.Value(out.Name)
 	if replaces {
 		out.DisplayName = old.DisplayName

@@ -29,20 +29,24 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
-	flat, err := bind.Flatten(s, sch)
-	if err == nil {
-		s = flat.(*ast.CreateSegment)
+	isStatic := s.Kind == ast.SegmentStatic
+	written, err := keepWritten(s, sch, opt, isStatic && s.Refresh != nil, s.Where)
+	if err != nil {
+		return nil, err
 	}
-	if s.Kind != ast.SegmentStatic {
-		if err != nil {
+	opt.FollowsViews = true
+	s = new(*s)
+	switch {
+	case !isStatic:
+		if s.Where, err = bind.Inline(s.Where, sch, opt); err != nil {
 			return nil, err
 		}
-		where, err := bind.Inline(s.Where, sch, opt)
-		if err != nil {
-			return nil, err
+	case s.Refresh != nil || written.uses != nil:
+		s.Where = written.roots[0]
+	default:
+		if flat, err := bind.Flatten(s, sch, ast.Muster); err == nil {
+			s = flat.(*ast.CreateSegment)
 		}
-		s = new(*s)
-		s.Where = where
 	}
 	out := &schema.Segment{ID: nextSegment(sch), Name: s.Name.Name, Created: opt.Clock}
 	if err := describeSegment(out, old, s.Options, opt); err != nil {
@@ -55,10 +59,15 @@ func CreateSegment(s *ast.CreateSegment, sch *schema.Schema, opt bind.Options) (
 		return nil, diag.New(diag.Limit, s.Where.Span(), "the condition of a segment is at most %d bytes long, not %d", schema.MaxSegmentText, len(out.Text)).
 			WithHint("keep the ids in a static segment: CREATE STATIC SEGMENT %s FROM 'ids.csv'", phrase.Name(s.Name.Name))
 	}
-	if s.Kind == ast.SegmentStatic {
+	if isStatic {
 		out.Attr, out.Building = sch.NextAttr, true
-		return out, filled(s, sch, opt)
+		if s.Refresh != nil {
+			out.Views, out.Refreshed = written.uses, opt.Clock
+			out.Refresh, err = refillOf(s.Refresh)
+		}
+		return out, cmp.Or(err, filled(s, sch, opt))
 	}
+	written.storeIn(out)
 	needs, err := bind.Stored(s.Where, sch, opt)
 	if err != nil {
 		return nil, err
@@ -94,6 +103,7 @@ func setNeeds(g *schema.Segment, needs *names.Needs) {
 const (
 	usualRefresh = 60_000
 	leastRefresh = 1000
+	leastRefill  = 60_000
 )
 
 func refreshOf(every *ast.Literal) (int64, error) {
@@ -111,6 +121,15 @@ func refreshOf(every *ast.Literal) (int64, error) {
 			WithHint("write REFRESH EVERY 1s; writes and windows move contacts at once, whatever it says")
 	}
 	return d.MS, nil
+}
+
+// refillOf is refreshOf for a static segment, each of whose refreshes is a whole query.
+func refillOf(every *ast.Literal) (int64, error) {
+	if d, err := typing.Positive(every); err == nil && d.Months == 0 && d.MS < leastRefill {
+		return 0, diag.New(diag.Limit, every.At, "a static segment is refreshed once a minute at most").
+			WithHint("write REFRESH EVERY 1m; a LIVE segment follows each write")
+	}
+	return refreshOf(every)
 }
 
 // MaxContactsAsked bounds the ids of SHOW SEGMENTS OF CONTACTS.
@@ -339,6 +358,10 @@ func AlterSegment(s *ast.AlterSegment, sch *schema.Schema, opt bind.Options) (*S
 	if !seg.Static() {
 		return nil, diag.New(diag.Invalid, s.Name.At, "%s is a condition, so nobody can be added to it or removed from it", phrase.Name(seg.Name)).
 			WithHint("change the condition with CREATE OR REPLACE SEGMENT %s AS …; only static segments are lists", phrase.Name(seg.Name))
+	}
+	if seg.Refreshes() {
+		return nil, diag.New(diag.Invalid, s.Name.At, "%s is refreshed from its condition, which would undo this change", phrase.Name(seg.Name)).
+			WithHint("keep such contacts in a static segment of their own, and name that in the condition")
 	}
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err

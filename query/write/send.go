@@ -37,7 +37,7 @@ func Send(s *ast.TrackContacts, sch *schema.Schema, opt bind.Options) (*SendPlan
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
-	flat, err := bind.Flatten(s, sch)
+	flat, err := bind.Flatten(s, sch, opt.Dialect)
 	if err != nil {
 		return nil, err
 	}

@@ -48,7 +48,7 @@ func Update(s *ast.Update, sch *schema.Schema, opt bind.Options) (*UpdatePlan, e
 		return nil, err
 	}
 	adding := incrementsOf(cmp.Or(opt.WholeUpdate, s), sch, nil)
-	flat, err := bind.Flatten(s, sch)
+	flat, err := bind.Flatten(s, sch, opt.Dialect)
 	if err != nil {
 		return nil, err
 	}
@@ -263,7 +263,7 @@ func DeleteEvents(s *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*p
 	}
 	// Only the caller can find out which types have future events.
 	s, _ = SparingUnseen(s, sch, func(string) (bool, error) { return false, nil })
-	flat, err := bind.Flatten(s, sch)
+	flat, err := bind.Flatten(s, sch, opt.Dialect)
 	if err != nil {
 		return nil, err
 	}
@@ -284,7 +284,7 @@ func DeleteContacts(s *ast.DeleteContacts, sch *schema.Schema, opt bind.Options)
 	if err := bind.CheckParameters(s, opt.Params); err != nil {
 		return nil, err
 	}
-	flat, err := bind.Flatten(s, sch)
+	flat, err := bind.Flatten(s, sch, opt.Dialect)
 	if err != nil {
 		return nil, err
 	}

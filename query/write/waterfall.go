@@ -35,6 +35,16 @@ func CreateWaterfall(s *ast.CreateWaterfall, sch *schema.Schema, opt bind.Option
 	if err := describeSegment(out, old, s.Options, opt); err != nil {
 		return nil, err
 	}
+	var conditions []ast.Expr
+	for _, p := range s.Parts {
+		conditions = append(conditions, p.Where)
+	}
+	written, err := keepWritten(s, sch, opt, false, conditions...)
+	if err != nil {
+		return nil, err
+	}
+	written.storeIn(out)
+	opt.FollowsViews = true
 	s = new(*s)
 	s.Parts = slices.Clone(s.Parts)
 	if err := addParts(out, s, sch, opt); err != nil {

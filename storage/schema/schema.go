@@ -272,7 +272,7 @@ type Segment struct {
 	ID   SegmentID
 	Name string
 	// Text is the canonical condition: of a plain segment what it means, of a static one where its members
-	// came from, for people only; empty for a list of ids.
+	// came from, for people only unless it Refreshes; empty for a list of ids.
 	Text string `json:",omitempty"`
 	// Value marks a named value, which is among Schema.Values and no segment. Its Text is an expression of any type.
 	Value bool `json:",omitempty"`
@@ -305,8 +305,19 @@ type Segment struct {
 	// LiveSince makes it a live segment: who enters and who leaves is recorded from this instant on, ms. It stays when
 	// the condition is replaced by another live one.
 	LiveSince int64 `json:",omitempty"`
-	// Refresh is how often the boundaries of a live segment's ranks and populations are renewed, ms.
+	// Refresh is how often the boundaries of a live segment's ranks and populations are renewed, or a static one is filled again, ms.
 	Refresh int64 `json:",omitempty"`
+	// Refreshed is when a segment that Refreshes was last filled, ms. Failure says why a later attempt has failed. Masked says that its
+	// author lacked the role personal, and so does each refresh.
+	Refreshed int64  `json:",omitempty"`
+	Failure   string `json:",omitempty"`
+	Masked    bool   `json:",omitempty"`
+	// FirstAttr is the Attr that it had before its first refresh. Each gives it another one, but no other version.
+	FirstAttr AttrID `json:",omitempty"`
+	// Views are those that its conditions name. Text and Parts are then derived from Written, which has one text for each, unless the
+	// segment is static. Both need version 15 of the cluster.
+	Views   []ViewUse `json:",omitempty"`
+	Written []string  `json:",omitempty"`
 	// LocalTimes says that its conditions write an instant as a text in the base's zone, and count epoch of a DATE to midnight in UTC.
 	// Segments from before data format 12 do it the other way around. It is set only where that matters.
 	LocalTimes bool `json:",omitempty"`
@@ -415,6 +426,9 @@ type Schema struct {
 	Channels []Segment `json:",omitempty"`
 	// Tables are look-ups and lists, in creation order. Shards are not told of them.
 	Tables []Table `json:",omitempty"`
+	// Views are in creation order. NextView is 0 until there was one, which means 1.
+	Views    []View `json:",omitempty"`
+	NextView ViewID `json:",omitempty"`
 	// NextTable is 0 in schemas of before there were tables, which means 1.
 	NextTable TableID `json:",omitempty"`
 	// Conversions are changes of types, in their order.
@@ -449,6 +463,7 @@ func (s *Schema) Clone() *Schema {
 	c.Values = append([]Segment(nil), s.Values...)
 	c.Channels = append([]Segment(nil), s.Channels...)
 	c.Tables = append([]Table(nil), s.Tables...)
+	c.Views = append([]View(nil), s.Views...)
 	c.Conversions = append([]Conversion(nil), s.Conversions...)
 	for i := range c.Events {
 		c.Events[i].Props = append([]Property(nil), s.Events[i].Props...)

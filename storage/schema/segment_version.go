@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -14,7 +15,7 @@ import (
 func (s *Segment) VersionID() string {
 	h := sha256.New()
 	// Created alone would not do: two definitions can be stored in one millisecond.
-	_, _ = fmt.Fprintf(h, "%d %d %d %t %d", s.ID, s.Created, s.Attr, s.Live(), s.Refresh)
+	_, _ = fmt.Fprintf(h, "%d %d %d %t %d", s.ID, s.Created, cmp.Or(s.FirstAttr, s.Attr), s.Live(), s.Refresh)
 	// Attr is never reused, so it identifies a static segment. Its text is left out, because masks hide that from callers who may
 	// still replace the segment.
 	if !s.Static() {

@@ -54,6 +54,11 @@ CREATE ATTRIBUTE item AS product["address.city"].name WITH (display_name = 'Item
 CREATE ATTRIBUTE "is risen" AS CASE WHEN IN SEGMENT risen THEN item END;
 CREATE ATTRIBUTE twice AS age * 2;
 CREATE OR REPLACE SEGMENT first AS twice > 1 AND "is risen" = 'x' AND IN SEGMENT risen AND DID "order placed";
+CREATE VIEW "Of age" (who) WITH (dialect = postgresql) AS SELECT id FROM contacts WHERE age > 17;
+CREATE VIEW rising AS SELECT who FROM "Of age" WHERE who IN (SELECT id FROM segments.risen) LIMIT 5;
+CREATE VIEW young AS SELECT id FROM contacts WHERE age < 20;
+CREATE SEGMENT viewed AS id IN (SELECT id FROM young);
+CREATE STATIC SEGMENT hourly AS id IN (SELECT who FROM rising) REFRESH EVERY 1h;
 RENAME SEGMENT first TO "1st";
 
 CREATE TRIGGER plain ON SEGMENT top POST $plain_url;

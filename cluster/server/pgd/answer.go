@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/server/pgd/internal/pgcatalog"
 	"github.com/musterdb/muster/cluster/server/pgd/internal/pgvalue"
 	"github.com/musterdb/muster/engine/reserve"
+	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
@@ -45,6 +46,9 @@ func (c *conn) answer(ctx context.Context, p *portal, to *sink, interrupt func()
 		return stats, err
 	}
 	req.Interrupt = interrupt
+	if c.waitsForCommit(p.statement) {
+		req.EarlierViews, req.OnlyTriesViews = c.tx.views, true
+	}
 	stats, err = p.session.Query(ctx, req, to)
 	if cfg := &c.server.cfg; stats.Slow(cfg.slow()) {
 		cfg.Logger.Warn("a statement over PostgreSQL's protocol was slow", "client", c.client, "base", phrase.Short(req.Base),
@@ -96,6 +100,9 @@ func (c *conn) catalogSession(session *api.Session) pgcatalog.Session {
 			return session.SchemaAsAsked(ctx, c.base)
 		},
 		KeyType: c.service.KeyType,
+		ViewColumns: func(ctx context.Context, sch *schema.Schema, view string) []pgvalue.Column {
+			return pgvalue.Columns(c.service.ViewColumns(ctx, sch.Base, view, ast.PostgreSQL))
+		},
 		Bases: func(ctx context.Context) ([]string, error) {
 			var names firstColumn
 			_, err := session.Query(ctx, api.Request{Text: "SHOW BASES"}, &names)

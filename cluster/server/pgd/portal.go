@@ -57,6 +57,12 @@ func (c *conn) execute(p *portal, limit int64) error {
 		return invalid("the portal has been executed already")
 	case p.changes() && c.settings.readOnly():
 		return errReadOnly
+	case c.waitsForCommit(p.statement):
+		if len(c.tx.views) >= maxPendingViews {
+			return errManyPendingViews
+		}
+	case len(c.tx.views) > 0 && (p.ofService() || p.copiesIn() || p.catalog != nil):
+		return errAfterPendingViews
 	case p.changes() && (c.tx.open || p.precedesRollback) && !c.settings.isOn(commitEachWriteSetting):
 		return errWriteInTransaction
 	case p.changes() && c.tx.open && c.settings.asksForIsolation() && !c.settings.isOn(ignoreLocksSetting):
@@ -114,6 +120,10 @@ func (c *conn) executing(ctx context.Context, cancel context.CancelCauseFunc, p 
 func (c *conn) answerWhole(ctx context.Context, p *portal, emit func(event) error) (api.Stats, error) {
 	stats, err := c.answer(ctx, p, c.sinkOf(p, emit), c.hurry)
 	switch {
+	case c.waitsForCommit(p.statement):
+		if err == nil {
+			c.tx.views = append(c.tx.views, api.ViewStatement{Text: p.text, Dialect: p.dialect})
+		}
 	case err != nil:
 		c.tx.brokenOff = p.changes() && (stats.ChangedRows() > 0 || outcomeUnknown(err))
 	case p.changes():

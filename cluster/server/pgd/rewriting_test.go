@@ -15,7 +15,7 @@ import (
 	"github.com/musterdb/muster/storage/testseed"
 )
 
-// A statement keeps its answer if its expressions move into a CTE, and if its subqueries get a LIMIT that cuts nothing off.
+// A statement keeps its answer if its expressions move into a CTE or a view, and if its subqueries get a LIMIT that cuts nothing off.
 
 const idleLimit = " LIMIT 1000000000"
 
@@ -39,6 +39,15 @@ func (w *ways) checkRewritings(s queryCase, want *outcome) {
 	}
 	moved := fmt.Sprintf("WITH moved (%s) AS (%s) SELECT * FROM moved", strings.Join(columns, ", "), inner)
 	w.sameAnswer("all columns in a CTE", s, want, w.run(w.anywhere(), queryCase{text: moved, dialect: s.dialect}))
+
+	how := w.anywhere()
+	view := fmt.Sprintf("CREATE OR REPLACE VIEW moved (%s) AS %s", strings.Join(columns, ", "), inner)
+	if created := w.run(how, queryCase{text: view, dialect: s.dialect}); created.err != nil {
+		w.Errorf("%s\nin the dialect %v: %v", view, s.dialect, created)
+		return
+	}
+	w.sameAnswer("all columns in a view", s, want, w.run(how, queryCase{text: "SELECT * FROM moved", dialect: s.dialect}))
+	w.must(how.deployment, "DROP VIEW moved")
 }
 
 func (w *ways) sameAnswer(rewriting string, s queryCase, want, got *outcome) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/intake/diff"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
@@ -11,19 +12,22 @@ import (
 
 // transaction is what a client takes for one: the statements from BEGIN on, or else those up to a Sync. Each statement takes effect at once.
 // What can be kept of PostgreSQL's behaviour is: an error stops all that follows, and settings go back. A write cannot. So one after
-// BEGIN is refused, unless the client has declared that it knows, and to roll it back is an error even then.
+// BEGIN is refused, unless the client has declared that it knows, and to roll it back is an error even then. Changes of views are
+// the exception; see view.go.
 type transaction struct {
 	open, failed bool
 	writes       int
 	brokenOff    bool // the write that is failing may have changed something
 	savepoints   []savepoint
-	lastPortal   uint64      // the serial of the newest portal before it
-	parts        *diff.Parts // of its COPYs; nil before the first
+	lastPortal   uint64              // the serial of the newest portal before it
+	parts        *diff.Parts         // of its COPYs; nil before the first
+	views        []api.ViewStatement // which wait for COMMIT
 }
 
 type savepoint struct {
 	name       string
 	writes     int
+	views      int
 	lastPortal uint64
 	layers
 }
@@ -100,8 +104,12 @@ func (c *conn) commit() (tag string, _ error) {
 	if c.tx.failed {
 		return c.rollBack()
 	}
+	err := c.commitViews()
+	if err != nil {
+		c.lasting = c.before
+	}
 	c.endTransaction()
-	return "COMMIT", nil
+	return "COMMIT", err
 }
 
 func (c *conn) rollBack() (tag string, _ error) {
@@ -134,7 +142,7 @@ func (c *conn) setSavepoint(name string) error {
 	if len(c.tx.savepoints) >= maxSavepoints || len(name) > maxSettingBytes {
 		return diag.New(diag.Limit, diag.Span{}, "a transaction has at most %d savepoints, with names of at most %d bytes", maxSavepoints, maxSettingBytes)
 	}
-	c.tx.savepoints = append(c.tx.savepoints, savepoint{name, c.tx.writes, c.lastPortal, c.layers})
+	c.tx.savepoints = append(c.tx.savepoints, savepoint{name, c.tx.writes, len(c.tx.views), c.lastPortal, c.layers})
 	return nil
 }
 
@@ -166,6 +174,7 @@ func (c *conn) rollBackTo(name string) error {
 	}
 	point := c.tx.savepoints[len(c.tx.savepoints)-1]
 	c.layers, c.tx.failed = point.layers, false
+	c.tx.views = c.tx.views[:point.views]
 	c.closeQueriesAfter(point.lastPortal)
 	return cannotUndo(c.tx.writes - point.writes)
 }

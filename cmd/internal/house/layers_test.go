@@ -102,7 +102,7 @@ var layers = []layer{
 		{"query/manual"},
 		{"query/write", "query/relational", "query/upgrade"},
 		{"query/internal/oneplan"},
-		{"query/bind", "query/complete", "query/lint", "query/parse"},
+		{"query/bind", "query/complete", "query/lint", "query/parse", "query/views"},
 		{"query/internal/unnest"},
 		{"query/names", "query/period"},
 		{"query/typing"},

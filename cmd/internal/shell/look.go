@@ -349,6 +349,11 @@ func (s *Shell) tables(ctx context.Context, _ []string) error {
 		nameWidth = max(nameWidth, render.Width(l.name))
 		rowsWidth = max(rowsWidth, len(l.rows))
 	}
+	for _, v := range sch.Views {
+		l := line{name: s.style.Harmless(print.Name(ast.Ident{Name: v.Name}), 0), unit: "view"}
+		lines = append(lines, l)
+		nameWidth = max(nameWidth, render.Width(l.name))
+	}
 	for _, l := range lines {
 		fill := strings.Repeat(" ", nameWidth-render.Width(l.name))
 		fmt.Fprintf(s.out, "%s%s  %*s%s\n", l.name, fill, rowsWidth, l.rows, s.style.Paint(render.Dim, " "+l.unit))

@@ -23,6 +23,10 @@ const maxNames = 1000
 // declare brings names of WITH into scope.
 func (f *flattener) declare(with []ast.NamedSelect) error {
 	for _, named := range with {
+		if named.View != nil { // it sees no row of its reader
+			f.with = &namedSelect{NamedSelect: named, before: f.with}
+			continue
+		}
 		f.names++
 		if f.names > maxNames {
 			return diag.New(diag.Limit, named.Name.At, "a statement has at most %d names of WITH", maxNames).WithHint("split the statement")
@@ -45,6 +49,9 @@ func (f *flattener) named(name string) *namedSelect {
 func (f *flattener) use(named *namedSelect) (*ast.Select, error) {
 	if named.Recursive {
 		return nil, notOnePlan(named.Name.At, "only a SELECT can have WITH RECURSIVE").WithHint("ask it in a SELECT of its own")
+	}
+	if named.View != nil && named.View.IsApart {
+		return nil, notOnePlan(named.Name.At, "its dialect is not that of its reader").WithHint("ask it in a SELECT")
 	}
 	// In a further subquery, the rows that it names could be taken for others.
 	if len(named.around) > 0 && len(f.around) > len(named.around) {

@@ -54,6 +54,8 @@ func (x *Statement) describe(ctx context.Context, stmt *ast.Describe) error {
 		return x.describeWaterfall(ctx, sch, what.segment)
 	case what.segment != nil:
 		return x.describeSegment(ctx, sch, x.Policy(sch).Segment(what.segment))
+	case what.view != nil:
+		return x.describeView(ctx, sch, what.view)
 	case what.value != nil:
 		return x.describeValue(ctx, sch, what.value, stmt.Name.Span())
 	case what.table != nil && what.column != nil:
@@ -77,6 +79,7 @@ type described struct {
 	base    bool
 	segment *schema.Segment
 	value   *schema.Segment // a named value
+	view    *schema.View
 	table   *schema.Table
 	event   *schema.EventType // with column: the event of the property
 	column  *profiled
@@ -117,7 +120,7 @@ func describedOf(stmt *ast.Describe, sch *schema.Schema, bases []*schema.Schema)
 // describable are the kinds of what a bare name may mean.
 var describable = []ast.DescribeKind{
 	ast.DescribeAttribute, ast.DescribeEvent, ast.DescribeObject, ast.DescribeSegment, ast.DescribeWaterfall,
-	ast.DescribeLookup, ast.DescribeList, ast.DescribeBase,
+	ast.DescribeLookup, ast.DescribeList, ast.DescribeView, ast.DescribeBase,
 }
 
 // lookUp resolves a name as one kind of object.
@@ -139,6 +142,9 @@ func lookUp(kind ast.DescribeKind, n ast.Name, sch *schema.Schema, bases []*sche
 			return lookupColumn(n, sch)
 		}
 		return described{table: t}, ok
+	case ast.DescribeView:
+		v, ok := sch.View(name)
+		return described{view: v}, ok
 	case ast.DescribeBase:
 		return described{base: true}, slices.ContainsFunc(bases, func(s *schema.Schema) bool { return s.Name == name })
 	}
@@ -166,6 +172,8 @@ func notDescribed(stmt *ast.Describe, sch *schema.Schema) error {
 		return names.UnknownAttribute(sch, &stmt.Name)
 	case ast.DescribeSegment, ast.DescribeWaterfall:
 		return names.UnknownSegment(sch, whole(stmt.Name))
+	case ast.DescribeView:
+		return names.UnknownView(sch, whole(stmt.Name))
 	case ast.DescribeLookup, ast.DescribeList:
 		return names.UnknownTable(sch, whole(stmt.Name), stmt.Kind == ast.DescribeList)
 	}
@@ -377,7 +385,7 @@ func (x *Statement) describeSegment(ctx context.Context, sch *schema.Schema, seg
 	if err != nil {
 		return err
 	}
-	return x.facts(slices.Concat(rows, descriptionFacts(seg), live, x.relations(sch, seg)))
+	return x.facts(slices.Concat(rows, descriptionFacts(seg), live, upkeepFacts(sch, seg), x.relations(sch, seg)))
 }
 
 // uses names what a segment's condition needs.

@@ -41,7 +41,7 @@ func (x *Statement) inEnglish(stmt ast.Stmt) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if flat, err := bind.Flatten(stmt, sch); err == nil {
+	if flat, err := bind.Flatten(stmt, sch, ast.Muster); err == nil {
 		stmt = flat
 	}
 	return english.Stmt(stmt), nil

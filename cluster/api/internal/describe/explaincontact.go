@@ -29,7 +29,7 @@ func (x *Statement) explainContact(ctx context.Context, s *ast.ExplainContact) e
 	if err != nil {
 		return err
 	}
-	flat, err := bind.Flatten(&ast.Count{Where: where}, sch)
+	flat, err := bind.Flatten(&ast.Count{Where: where}, sch, opt.Dialect)
 	if err != nil {
 		return err
 	}

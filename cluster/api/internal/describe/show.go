@@ -50,6 +50,8 @@ func (x *Statement) show(ctx context.Context, stmt *ast.Show) error {
 		return x.showSegments(ctx, sch)
 	case ast.ShowWaterfalls:
 		return x.showWaterfalls(sch)
+	case ast.ShowViews:
+		return x.showViews(sch)
 	case ast.ShowLookups:
 		return x.showLookups(sch)
 	case ast.ShowTriggers:
@@ -190,7 +192,7 @@ func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error 
 		about := []any{orNil(p.VersionID(&sch.Segments[i])), orNil(seg.Description), seg.Labels}
 		if seg.Waterfall() {
 			for _, part := range partRows(seg) {
-				rows = append(rows, slices.Concat(part, live.cells(seg), about))
+				rows = append(rows, slices.Concat(part, withUpkeep(live.cells(seg), sch, seg), about))
 			}
 			continue
 		}
@@ -204,7 +206,7 @@ func (x *Statement) showSegments(ctx context.Context, sch *schema.Schema) error 
 		} else if seg.Live() {
 			members = live.counts[seg.ID].Members
 		}
-		cells := live.cells(seg)
+		cells := withUpkeep(live.cells(seg), sch, seg)
 		x.withholdTransitions(ctx, sch, seg, live.today, cells)
 		row := slices.Concat([]any{seg.Name, segmentKind(seg), members, orNil(seg.Text), arrow.Timestamp(seg.Created)}, cells, about)
 		// A number is null if it is below the minimum, or if the segment is hidden.

@@ -46,6 +46,8 @@ func Statements(d catalog.Definitions, opt Options) iter.Seq[string] {
 		s.tables()
 		s.choices()
 		s.segments()
+		s.views()
+		s.readersOfViews()
 		s.triggers()
 		s.campaigns()
 		// Sources come last. One that reads a topic writes at once, and its rows must find the triggers that are paused.

@@ -197,6 +197,8 @@ func (s *script) segment(seg *schema.Segment) {
 	switch {
 	case seg.IsChannel():
 		s.channel(seg)
+	case seg.Refreshes(): // readersOfViews fills it
+		s.statement("CREATE ", definition(seg, "()"))
 	case seg.Static():
 		s.comment("Its members are data, and are not here. Fill it before anything relies on NOT IN SEGMENT.")
 		s.statement("CREATE ", definition(seg, "()"))
@@ -205,13 +207,20 @@ func (s *script) segment(seg *schema.Segment) {
 	}
 }
 
-// Replacement returns the statement that defines a segment, a named value or the consent of a channel again. A static segment keeps its
-// members, and forgets where they came from.
+// Replacement returns the statement that defines a segment, a named value or the consent of a channel again. A static segment that does not
+// refresh keeps its members, and forgets where they came from.
 func Replacement(seg *schema.Segment) string {
 	if seg.IsChannel() {
 		return "ALTER CHANNEL " + name(seg.Name) + " CONSENT (" + seg.Text + ")"
 	}
-	return "CREATE OR REPLACE " + definition(seg, "AS IN SEGMENT "+name(seg.Name))
+	if seg.Refreshes() {
+		return "CREATE OR REPLACE " + definition(seg, "AS "+seg.Text+refreshClause(seg))
+	}
+	return "CREATE OR REPLACE " + definition(seg.AsWritten(), "AS IN SEGMENT "+name(seg.Name))
+}
+
+func refreshClause(seg *schema.Segment) string {
+	return " REFRESH EVERY " + calendar.FormatDuration(seg.Refresh)
 }
 
 // definition returns what follows CREATE. members is for a static segment.
@@ -232,7 +241,7 @@ func definition(seg *schema.Segment, members string) string {
 		kind = "WATERFALL"
 	case seg.Live():
 		kind = "LIVE SEGMENT"
-		body += " REFRESH EVERY " + calendar.FormatDuration(seg.Refresh)
+		body += refreshClause(seg)
 	}
 	return kind + " " + name(seg.Name) + " " + body + with.clause()
 }

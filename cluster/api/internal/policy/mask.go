@@ -180,6 +180,7 @@ func (m *Mask) CheckStatement(stmt ast.Stmt) error {
 		for _, x := range ast.Expressions(stmt) {
 			ast.Walk(x, c.expression)
 		}
+		c.viewsOf(stmt)
 	}
 	return c.err
 }

@@ -41,14 +41,11 @@ func (p Policy) MayKnow(contacts int64) bool {
 
 // Segment returns a segment as the caller may see it: with its condition, or as a copy without.
 func (p Policy) Segment(seg *schema.Segment) *schema.Segment {
-	mayReadConditions := p.Roles&(auth.Count|auth.Define) != 0
-	// A static segment does not record what its condition used, so any mask hides that condition.
-	hidden := p.Mask.Segment(seg.ID) || p.Mask != nil && seg.Static()
-	if mayReadConditions && !hidden {
-		return seg
+	if p.showsCondition(seg) {
+		return seg.AsWritten()
 	}
 	bare := *seg
-	bare.Text = ""
+	bare.Text, bare.Written = "", nil
 	// A description often says the condition in words.
 	if !seg.Static() {
 		bare.Description = ""
@@ -60,9 +57,15 @@ func (p Policy) Segment(seg *schema.Segment) *schema.Segment {
 	return &bare
 }
 
+func (p Policy) showsCondition(seg *schema.Segment) bool {
+	// A static segment does not record what its condition used, so any mask hides that condition.
+	hidden := p.Mask.Segment(seg.ID) || p.Mask != nil && seg.Static()
+	return p.Roles&(auth.Count|auth.Define) != 0 && !hidden
+}
+
 // VersionID returns the version of a segment, or nothing if the caller could test guesses of a hidden condition against it.
 func (p Policy) VersionID(seg *schema.Segment) string {
-	if !seg.Static() && p.Segment(seg) != seg {
+	if !seg.Static() && !p.showsCondition(seg) {
 		return ""
 	}
 	return seg.VersionID()
@@ -113,5 +116,5 @@ func (p Policy) Schema(sch *schema.Schema) *schema.Schema {
 	for i, a := range bind.ValueAttributes(sch) {
 		shown.Values[i].Type = a.Type
 	}
-	return shown
+	return p.withShownViews(shown)
 }

@@ -94,7 +94,7 @@ func OfShow(s *ast.Show) Rule {
 	switch s.Kind {
 	case ast.ShowBases, ast.ShowQueries, ast.ShowGrants:
 		return Login(action)
-	case ast.ShowAttributes, ast.ShowEvents, ast.ShowObjects, ast.ShowLookups, ast.ShowLists, ast.ShowSegments, ast.ShowWaterfalls:
+	case ast.ShowAttributes, ast.ShowEvents, ast.ShowObjects, ast.ShowLookups, ast.ShowLists, ast.ShowSegments, ast.ShowWaterfalls, ast.ShowViews:
 		return Base(action, AnyRole)
 	case ast.ShowTriggers:
 		return Base(action, auth.Export)

@@ -54,7 +54,7 @@ func (o *Oracle) Flat(statement string) (ast.Stmt, error) {
 	if err != nil {
 		return nil, err
 	}
-	return bind.Flatten(stmt, o.Schema())
+	return bind.Flatten(stmt, o.Schema(), ast.Muster)
 }
 
 // Failure is a line of a script that did not hold.

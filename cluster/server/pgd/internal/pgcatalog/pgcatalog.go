@@ -42,12 +42,13 @@ type Session struct {
 	Zone       *calendar.Zone
 	Logger     *slog.Logger
 
-	Schema   func(context.Context) (*schema.Schema, error)   // nil without a base
-	KeyType  func(*schema.Schema, *schema.Table) schema.Type // of a look-up
-	Bases    func(context.Context) ([]string, error)
-	Settings func() map[string]string // by their names in lower case
-	Set      func(name, value string, local bool) error
-	Memory   *reserve.Lease // the caller releases it when it has sent the answer
+	Schema      func(context.Context) (*schema.Schema, error)   // nil without a base
+	KeyType     func(*schema.Schema, *schema.Table) schema.Type // of a look-up
+	ViewColumns func(ctx context.Context, sch *schema.Schema, view string) []pgvalue.Column
+	Bases       func(context.Context) ([]string, error)
+	Settings    func() map[string]string // by their names in lower case
+	Set         func(name, value string, local bool) error
+	Memory      *reserve.Lease // the caller releases it when it has sent the answer
 	// MaxMemory, unless it is 0, is the bytes that the account of Memory could grant if nothing else drew on it.
 	MaxMemory int64
 }

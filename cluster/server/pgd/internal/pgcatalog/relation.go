@@ -34,15 +34,17 @@ const (
 	firstEvent    int64 = 1_000_000
 	firstLookup   int64 = 500_000_000
 	firstSegment  int64 = 1_000_000_000
+	firstView     int64 = 1_500_000_000
 	firstRoutine  int64 = 3_000
 	firstBase     int64 = 17_000
 )
 
-// relation is a table, or a segment as a view of contacts.
+// relation is a table, a view, or a segment as a view of contacts.
 type relation struct {
 	oid             int64
 	namespace, name string
 	table           string // whose columns it has
+	view            *schema.View
 
 	primaryKey []string
 	hasContact bool     // its rows are events or objects
@@ -51,7 +53,7 @@ type relation struct {
 
 func (r *relation) isIndex() bool { return r.indexed != nil }
 
-func (r *relation) isView() bool { return r.namespace == segmentSchema }
+func (r *relation) isView() bool { return r.namespace == segmentSchema || r.view != nil }
 
 func (r *relation) isLookup() bool { return r.oid >= firstLookup && r.oid < firstSegment }
 
@@ -59,6 +61,9 @@ func (r *relation) isLookup() bool { return r.oid >= firstLookup && r.oid < firs
 func (r *relation) definition() any {
 	if r == nil || !r.isView() {
 		return nil
+	}
+	if r.view != nil {
+		return r.view.Text
 	}
 	return "SELECT * FROM contacts WHERE IN SEGMENT " + lex.Quote(r.name, '"')
 }
@@ -92,6 +97,9 @@ func (e *evaluation) allRelations() []*relation {
 			e.relations = append(e.relations, &relation{oid: firstSegment + int64(s.ID), namespace: segmentSchema, name: s.Name, table: bind.ContactsTable})
 		}
 	}
+	for i := range e.schema.Views {
+		e.relations = append(e.relations, viewRelation(&e.schema.Views[i]))
+	}
 	slices.SortFunc(e.relations, func(a, b *relation) int { return cmp.Compare(a.oid, b.oid) })
 	return e.relations
 }
@@ -121,6 +129,9 @@ func (e *evaluation) relationWith(number int64) *relation {
 func (e *evaluation) columnsOf(r *relation) []pgvalue.Column {
 	if e.columns == nil {
 		e.columns = map[string][]pgvalue.Column{}
+	}
+	if e.columns[r.table] == nil && r.view != nil {
+		e.columns[r.table] = e.columnsOfView(r.table)
 	}
 	if e.columns[r.table] == nil && r.isLookup() {
 		e.columns[r.table] = e.columnsOfLookup(r.table)
@@ -187,6 +198,9 @@ func (e *evaluation) objectNamed(written string, kind pgvalue.OID) any {
 			return int64(t)
 		}
 	case pgvalue.Regclass:
+		if number, ok := systemTableOIDs[name]; ok && cmp.Or(namespace, systemSchema) == systemSchema {
+			return number
+		}
 		if namespace = cmp.Or(namespace, publicSchema); isSystem(namespace) {
 			return nil
 		}
@@ -219,7 +233,7 @@ func (e *evaluation) nameOfObject(number int64, kind pgvalue.OID) string {
 		return index
 	}
 	r := e.relationWith(number)
-	if r.isView() {
+	if r.namespace == segmentSchema {
 		return segmentSchema + "." + quoteName(r.name)
 	}
 	return quoteName(r.name)

@@ -95,6 +95,8 @@ var systemTables = map[string]func(*evaluation) rowSet{
 	"information_schema.tables": (*evaluation).standardTables, "information_schema.views": (*evaluation).standardViews,
 	"information_schema.columns": (*evaluation).standardColumns,
 
+	"pg_depend": (*evaluation).pgDepend, "pg_rewrite": (*evaluation).pgRewrite,
+
 	"pg_constraint": (*evaluation).pgConstraint, "pg_index": (*evaluation).pgIndex, "pg_indexes": (*evaluation).pgIndexes,
 	"information_schema.table_constraints": (*evaluation).standardConstraints, "information_schema.referential_constraints": (*evaluation).standardReferences,
 	"information_schema.key_column_usage": (*evaluation).standardKeyColumns, "information_schema.constraint_column_usage": (*evaluation).standardConstraintColumns,
@@ -253,20 +255,20 @@ func (e *evaluation) pgTablespace() rowSet {
 	return listed(e, these("pg_default"), []field[string]{{"spcname", text, itself}}, same{"oid": tablespaceOID, "spcowner": ownerOID})
 }
 
-func (e *evaluation) relationsIn(namespace string) func() []*relation {
+func (e *evaluation) relationsThat(are func(*relation) bool) func() []*relation {
 	return func() []*relation {
-		return slices.DeleteFunc(slices.Clone(e.allRelations()), func(r *relation) bool { return r.namespace != namespace })
+		return slices.DeleteFunc(slices.Clone(e.allRelations()), func(r *relation) bool { return !are(r) })
 	}
 }
 
 func (e *evaluation) pgTables() rowSet {
-	return listed(e, e.relationsIn(publicSchema), []field[*relation]{
+	return listed(e, e.relationsThat(func(r *relation) bool { return !r.isView() }), []field[*relation]{
 		{"schemaname", text, namespaceOf}, {"tablename", text, nameOf}, {"hasindexes", boolean, func(r *relation) any { return r.primaryKey != nil }},
 	}, same{"tableowner": e.User, "hasrules hastriggers rowsecurity": false})
 }
 
 func (e *evaluation) pgViews() rowSet {
-	return listed(e, e.relationsIn(segmentSchema), []field[*relation]{
+	return listed(e, e.relationsThat((*relation).isView), []field[*relation]{
 		{"schemaname", text, namespaceOf}, {"viewname", text, nameOf}, {"definition", text, (*relation).definition},
 	}, same{"viewowner": e.User})
 }
@@ -286,7 +288,7 @@ func (e *evaluation) standardTables() rowSet {
 }
 
 func (e *evaluation) standardViews() rowSet {
-	return listed(e, e.relationsIn(segmentSchema), []field[*relation]{
+	return listed(e, e.relationsThat((*relation).isView), []field[*relation]{
 		{"table_schema", text, namespaceOf}, {"table_name", text, nameOf}, {"view_definition", text, (*relation).definition},
 	}, same{"table_catalog": e.Base, "is_insertable_into is_updatable": "NO"})
 }
