@@ -260,14 +260,20 @@ def check_dbt(settings: Settings) -> str:
         shutil.copytree(CLIENTS / "dbt", folder, dirs_exist_ok=True)
         own = settings | {"DBT_PROJECT_DIR": folder, "DBT_PROFILES_DIR": folder, "DO_NOT_TRACK": "1"}
         dbt = partial(run, own, str(Path(python("dbt")).with_name("dbt")), "--quiet")
-        said = dbt("test")
         report = Path(folder, "target", "run_results.json")
+        for _ in range(2):  # the second run replaces the views
+            said = dbt("run")
+            if not report.exists() or any(result["status"] != "success" for result in json.loads(report.read_text())["results"]):
+                return f"run: FAILED {said!r}\n"
+        models = dbt("show", "--output", "json", "--inline", "select id, country, pairs from {{ ref('customers') }} order by id")
+        said = dbt("test")
         results = json.loads(report.read_text())["results"] if report.exists() else []
         if not results or any(result["failures"] is None for result in results):
             return f"test: FAILED {said!r}\n"
         found = sorted((result["unique_id"], result["failures"]) for result in results)
         shown = dbt("show", "--output", "json", "--inline", "select * from {{ source('segments', 'big') }} order by id")
-    return f"test: {found}\nshow: {'' if shown.startswith('{') else 'FAILED '}{shown!r}\n"
+    psql(settings, "DROP VIEW totals CASCADE", check=True)
+    return f"run: {models!r}\ntest: {found}\nshow: {'' if shown.startswith('{') else 'FAILED '}{shown!r}\n"
 
 
 # What PostgreSQL asks of foreign tables. It must send each of PUSHED_DOWN whole, and leave itself nothing to filter, join or add.

@@ -1,0 +1,7 @@
+models:
+  - name: customers
+    columns:
+      - name: id
+        data_tests:
+          - unique
+          - relationships: {arguments: {to: "ref('totals')", field: contact}}
