@@ -242,6 +242,19 @@ test('a join of contacts with contacts has reasons, and is saved as a fixed list
   await expect(shownCount(page)).toHaveText('1');
 });
 
+test('a list is saved with a refresh, and then takes no members by hand', async ({ page }) => {
+  await createShop();
+  await saveNew(page, 'n < 9 AND id IN (SELECT a.id FROM contacts a JOIN contacts b ON a.city = b.city AND a.id <> b.id)');
+  await nameField(page).fill('twins');
+  await page.getByRole('button', { name: 'Refresh its members' }).click();
+  await page.getByRole('option', { name: 'Every hour' }).click();
+  await screenshots(page, 'save-refreshed');
+  await inDialog(page, 'Save').click();
+  await expect(page.getByText('A list that is refreshed every 1h')).toBeVisible();
+  await expect(button(page, 'Add or remove')).toHaveCount(0);
+  await screenshots(page, 'refreshed-list');
+});
+
 test('a segment that a campaign needs cannot be deleted, and readers need no clicks', slow, async ({ page }) => {
   await createShop(
     'CREATE CHANNEL mail ADDRESS email CONSENT (TRUE)',

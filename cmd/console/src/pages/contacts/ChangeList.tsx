@@ -11,8 +11,8 @@ export function ChangeList({ verb, member, joined }: { verb: keyof typeof placeh
   const listed = useQuery('SHOW SEGMENTS').data;
   const [chosen, setChosen] = useState<string>();
   const lists = (listed ? records(listed) : [])
-    .map(({ kind, segment }) => ({ kind, name: textOf(segment) }))
-    .filter(({ kind, name }) => kind === 'static' && joined.includes(name) === (verb === 'REMOVE'));
+    .map(({ kind, segment, refresh }) => ({ kind, refresh, name: textOf(segment) }))
+    .filter(({ kind, refresh, name }) => kind === 'static' && refresh === null && joined.includes(name) === (verb === 'REMOVE'));
   const list = lists.find(({ name }) => name === chosen);
   if (lists.length === 0) return null;
   return (

@@ -1,4 +1,4 @@
-// A saved insight has the IDs of what it names, and so follows a rename. Properties cannot be renamed.
+// A saved insight has the IDs of what it names, and so follows a rename. Properties go by their names.
 import { storedOf, type Numbered, type Schema } from '../../api';
 import { renamed, type Kind, type Rename } from './references';
 

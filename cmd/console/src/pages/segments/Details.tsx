@@ -4,7 +4,6 @@ import { inSteps, quoteName, quoteText, useAction, useClient, useQuery, useRefre
 import { Button, FormDialog, Notice, Plain, TextField, href, navigate, useRoute, visible } from '../../ui';
 import { savedSegments, type Saved } from './saved';
 import { StaleNotice } from './Stale';
-import { UserList, hasUsers, useUsers } from './UsedBy';
 
 export interface Details {
   name: string;
@@ -81,14 +80,12 @@ export function DetailFields({ value, check, onChange }: { value: Details; check
 
 interface Props {
   saved: Saved;
-  all: Saved[];
   /** The version that the page started from. */
   seen: string | undefined;
   onClose: () => void;
 }
 
-export function EditDetails({ saved, all, seen, onClose }: Props) {
-  const users = useUsers(saved.name, all);
+export function EditDetails({ saved, seen, onClose }: Props) {
   const client = useClient();
   const refresh = useRefresh();
   const { params } = useRoute();
@@ -96,7 +93,6 @@ export function EditDetails({ saved, all, seen, onClose }: Props) {
   const [details, setDetails] = useState(before);
   const name = details.name === before.name ? before.name : details.name.trim();
   const check = useNameCheck(name, saved.name);
-  const isNameBound = name !== saved.name && hasUsers(users);
   const action = useAction(async () => {
     const options = detailOptions(details, before);
     const describe = `ALTER SEGMENT ${quoteName(saved.name)} WITH (${options.join(', ')})`;
@@ -112,19 +108,13 @@ export function EditDetails({ saved, all, seen, onClose }: Props) {
     onClose();
   });
   return (
-    <FormDialog title="Rename or describe" submitLabel="Save" isDisabled={!check.isFree || isNameBound} action={action} onClose={onClose}>
+    <FormDialog title="Rename or describe" submitLabel="Save" isDisabled={!check.isFree} action={action} onClose={onClose}>
       <StaleNotice name={saved.name} seen={seen} />
       <DetailFields value={details} check={check} onChange={setDetails} />
-      {isNameBound && (
-        <>
-          <Notice tone="warning">
-            The name cannot be changed while these depend on it. Take the segment out of their conditions first.
-          </Notice>
-          <UserList users={users} />
-        </>
-      )}
-      {name !== saved.name && !isNameBound && (
-        <p className="muted small">Links and programs that use the old name will not find it any more.</p>
+      {name !== saved.name && (
+        <p className="muted small">
+          Segments, campaigns and triggers follow. Links and programs that use the old name will not find it any more.
+        </p>
       )}
     </FormDialog>
   );

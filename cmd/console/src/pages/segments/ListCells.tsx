@@ -34,11 +34,11 @@ function useWhenInSight<T>(key: string | null, load: (client: Client, signal: Ab
   return [ref, remote] as const;
 }
 
-export function Title({ saved: { name, kind, condition, description, labels } }: { saved: Saved }) {
+export function Title({ saved: { name, kind, condition, refresh, description, labels } }: { saved: Saved }) {
   const [ref, isInSight] = useInSight();
   const [wasSeen, setSeen] = useState(false);
   if (isInSight && !wasSeen) setSeen(true);
-  const meaning = kind === 'static' ? 'A fixed list of contacts.' : wasSeen && condition && <Sentence condition={condition} />;
+  const meaning = kind === 'static' && !refresh ? 'A fixed list of contacts.' : wasSeen && condition && <Sentence condition={condition} />;
   return (
     <div ref={ref}>
       <div className="row">

@@ -10,6 +10,7 @@ import {
   Loaded,
   Notice,
   Plain,
+  Select,
   Statement,
   formatCount,
   formatNumber,
@@ -32,7 +33,7 @@ interface Props {
 const kindMeanings: Record<Kind, string> = {
   plain: 'Always has the contacts who match at the moment.',
   live: 'Also records who enters and who leaves, and can start triggers.',
-  static: 'Keeps the members of this moment, whatever they do later.',
+  static: 'Keeps the members of this moment, until it is refreshed.',
 };
 
 function KindChoice({ offered, value, onChange }: { offered: Kind[]; value: Kind; onChange: (kind: Kind) => void }) {
@@ -54,7 +55,17 @@ function useIsOnlyCounted(where: string): boolean {
   return useRemote(statement, (client, signal) => client.check(statement, signal)).data?.error?.reason === 'NOT_ONE_PLAN';
 }
 
-const onlyAsList = 'These conditions can be counted, but not kept up to date. Their members of this moment can be saved as a fixed list.';
+const onlyAsList =
+  'These conditions can be counted, but not followed at every change. Save their members as a list, which can be refreshed.';
+
+const intervals = [
+  { id: 'never', label: 'Never' },
+  { id: '15m', label: 'Every 15 minutes' },
+  { id: '1h', label: 'Every hour' },
+  { id: '1d', label: 'Every day' },
+] as const;
+
+type Interval = (typeof intervals)[number]['id'];
 
 const capitalized = (words: string) => words.charAt(0).toUpperCase() + words.slice(1);
 
@@ -92,14 +103,16 @@ export function SaveNew({ where, onClose, proposedName = '', days }: Props & { p
     setDays(to);
   };
   const offered: Kind[] = useAccess().can('read') ? ['plain', 'live', 'static'] : ['plain', 'live'];
-  // A fixed list has the contacts that the page shows.
-  const asksDays = days !== undefined && kind !== 'static';
+  const [refreshEvery, setRefreshEvery] = useState<Interval>('never');
+  const isRefreshed = kind === 'static' && refreshEvery !== 'never';
+  // A list that is never refreshed has the contacts that the page shows.
+  const asksDays = days !== undefined && (kind !== 'static' || isRefreshed);
   const name = details.name.trim();
   const check = useNameCheck(name);
   const statement = createStatement(
     name || 'name',
     kind,
-    wheres[asksDays ? chosenDays : 'fixed'],
+    wheres[asksDays ? chosenDays : 'fixed'] + (isRefreshed ? ` REFRESH EVERY ${refreshEvery}` : ''),
     undefined,
     detailOptions(details, noDetails),
   );
@@ -109,6 +122,7 @@ export function SaveNew({ where, onClose, proposedName = '', days }: Props & { p
       <DetailFields value={details} check={check} onChange={setDetails} />
       {isOnlyCounted && <Notice>{onlyAsList}</Notice>}
       <KindChoice offered={isOnlyCounted ? ['static'] : offered} value={kind} onChange={setKind} />
+      {kind === 'static' && <Select label="Refresh its members" options={intervals} value={refreshEvery} onChange={setRefreshEvery} />}
       {asksDays && <DaysChoice days={days} wheres={wheres} value={chosenDays} onChange={chooseDays} />}
       <CodeOnly>
         <Statement text={statement} />

@@ -42,7 +42,7 @@ import { ForAll } from './ForAll';
 import { LackingInTotals } from './LackingValues';
 import { ChangeMembers } from './lists/ChangeMembers';
 import { SaveChanges, SaveNew } from './Save';
-import { inSegment, type Saved } from './saved';
+import { inSegment, isRefreshed, type Saved } from './saved';
 import { SegmentTriggers } from './SegmentTriggers';
 import { Definition } from './Stale';
 import { UsedBy } from './UsedBy';
@@ -107,7 +107,9 @@ export function Segment({ saved, all, unsaved }: Props) {
           {changed ? 'Not saved' : `Saved · ${kindWords[saved.kind]}`}
         </Badge>
       )}
-      {saved?.kind === 'static' && access.can('define', 'read') && <Button onPress={open('members')}>Add or remove</Button>}
+      {saved?.kind === 'static' && !isRefreshed(saved) && access.can('define', 'read') && (
+        <Button onPress={open('members')}>Add or remove</Button>
+      )}
       <ForAll where={whole} />
       {access.can('read') && (
         <Button isDisabled={whole === undefined} onPress={open('export')}>
@@ -143,8 +145,10 @@ export function Segment({ saved, all, unsaved }: Props) {
       {saved && <About saved={saved} />}
       {saved?.error && (
         <Notice tone="warning">
-          This live segment is stalled.{' '}
-          {showsCode ? sentence(saved.error) : 'Who enters and leaves is not recorded. Show code reveals why.'}
+          {saved.kind === 'live' ? 'This live segment is stalled. ' : 'This segment is not up to date. '}
+          {showsCode
+            ? sentence(saved.error)
+            : `${saved.kind === 'live' ? 'Who enters and leaves is not recorded. ' : ''}Show code reveals why.`}
         </Notice>
       )}
       <Tabs label="Views of the segment" tabs={views} value={view} onChange={setView}>
@@ -169,7 +173,8 @@ export function Segment({ saved, all, unsaved }: Props) {
             </div>
           </div>
         )}
-        {view === 'members' && ofWhole((where) => <AllMembers where={where} list={own?.kind === 'static' ? own : undefined} />)}
+        {view === 'members' &&
+          ofWhole((where) => <AllMembers where={where} list={own?.kind === 'static' && !isRefreshed(own) ? own : undefined} />)}
         {view === 'compare' &&
           ofWhole((where) => (
             <Compare where={own ? inSegment(own.name) : where} own={own?.name} chosen={compared} onChange={setCompared} />
@@ -194,7 +199,7 @@ export function Segment({ saved, all, unsaved }: Props) {
           onClose={onClose}
         />
       )}
-      {saved && opened?.dialog === 'details' && <EditDetails saved={saved} all={all} seen={startedFrom} onClose={onClose} />}
+      {saved && opened?.dialog === 'details' && <EditDetails saved={saved} seen={startedFrom} onClose={onClose} />}
       {saved && opened?.dialog === 'members' && <ChangeMembers list={saved} onClose={onClose} />}
       {saved && opened?.dialog === 'delete' && <Delete saved={saved} all={all} seen={startedFrom} onClose={onClose} />}
     </Page>
@@ -240,7 +245,20 @@ function Who({ condition, title }: { condition: string; title: string }) {
   );
 }
 
-function Filling({ saved: { condition } }: { saved: Saved }) {
+function Filling({ saved }: { saved: Saved }) {
+  const { condition } = saved;
+  if (isRefreshed(saved)) {
+    return (
+      <p>
+        A list that is refreshed every {saved.refresh}
+        {condition && (
+          <>
+            , with: <Sentence condition={condition} />
+          </>
+        )}
+      </p>
+    );
+  }
   if (!condition) return <p>A fixed list of contacts. It changes only when you add or remove some.</p>;
   return (
     <p>

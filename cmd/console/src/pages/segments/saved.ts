@@ -14,7 +14,7 @@ export interface Saved {
   enteredToday: number | null;
   leftToday: number | null;
   refresh: string;
-  /** Why a live segment is stalled. */
+  /** Why a live segment is stalled, or the last refresh of a list has failed. */
   error: string;
   /** When this definition was saved. */
   created: string;
@@ -41,6 +41,9 @@ export function savedSegments(answer: Answer): Saved[] {
     };
   });
 }
+
+/** A list that the server fills again from its conditions, and that nobody changes by hand. */
+export const isRefreshed = ({ kind, refresh }: Saved): boolean => kind === 'static' && refresh !== '';
 
 export const inSegment = (name: string): string => `IN SEGMENT ${quoteName(name)}`;
 
