@@ -25,8 +25,6 @@ type pointQuery struct {
 	plan   *rows.Single
 	param  string // the parameter that has the id; empty if the id is a literal
 
-	omitsNamedValues bool // as its request
-
 	personal bool   // it reads a PERSONAL attribute; a plan with masked columns is never cached
 	text     string // for the audit log
 }
@@ -34,10 +32,7 @@ type pointQuery struct {
 var pointQueryRule = policy.Base("SELECT", auth.Read)
 
 func (x *execution) newPointQuery(q *plan.Query, sch *schema.Schema, p *rows.Single, param string) *pointQuery {
-	return &pointQuery{
-		schema: sch, plan: p, param: param, omitsNamedValues: x.req.OmitsNamedValues,
-		personal: x.masks.of(sch).CheckPlan(q) != nil, text: x.tree.forAudit(x.req.Text),
-	}
+	return &pointQuery{schema: sch, plan: p, param: param, personal: x.masks.of(sch).CheckPlan(q) != nil, text: x.tree.forAudit(x.req.Text)}
 }
 
 // lookupKey is a point query's text without its id. It is the key of the plan cache.
@@ -113,8 +108,8 @@ func (s *pointQuery) idAmong(params map[string]schema.Value) (string, bool) {
 // cachePointQuery caches the statement's plan if it is a point query.
 func (x *execution) cachePointQuery(q *plan.Query, sch *schema.Schema) {
 	stmt, ok := x.tree.flat(sch).(*ast.Select)
-	// The fast path has neither AS OF nor warnings.
-	if !ok || stmt.AsOf != nil || len(x.warnings) > 0 {
+	// The fast path has neither AS OF nor warnings, and its * means the same for all requests.
+	if !ok || stmt.AsOf != nil || len(x.warnings) > 0 || x.req.OmitsNamedValues {
 		return
 	}
 	// Only plain columns are allowed, so that the id appears nowhere but in the condition.
@@ -154,7 +149,7 @@ func (s *Session) runPointQuery(ctx context.Context, req *Request, cached *point
 	begin := time.Now()
 	sch, err := s.node.Schema(req.Base)
 	// Any change of the schema invalidates the plan.
-	if err != nil || sch != cached.schema || req.OmitsNamedValues != cached.omitsNamedValues || ctx.Err() != nil || !fastpath.On(fastpath.PointQuery) {
+	if err != nil || sch != cached.schema || ctx.Err() != nil || !fastpath.On(fastpath.PointQuery) {
 		return stats, false, nil
 	}
 	// The plan may have been cached by another caller, so this caller's access is checked each time. The general path words the refusal,
