@@ -26,6 +26,7 @@ type Rewrite struct {
 
 	Segments  []schema.Segment              `json:"segments,omitempty"` // and named values and channels
 	Tables    []schema.Table                `json:"tables,omitempty"`   // with other names, and the same rows
+	Views     []schema.View                 `json:"views,omitempty"`
 	Guards    map[string]*guardrules.Rules  `json:"guards,omitempty"`   // of channels
 	Triggers  map[string]TriggerDefinition  `json:"triggers,omitempty"` // as written
 	Campaigns map[string]CampaignDefinition `json:"campaigns,omitempty"`
@@ -67,13 +68,18 @@ func (r *Rewrite) PutGuards(channel string, rules *guardrules.Rules) {
 	setEntry(&r.Guards, channel, rules)
 }
 
-// ApplyTo puts the segments and the tables into a schema that is being edited. r may be nil.
+// ApplyTo puts the segments, the views and the tables into a schema that is being edited. r may be nil.
 func (r *Rewrite) ApplyTo(s *schema.Schema) {
 	if r == nil {
 		return
 	}
 	for i := range r.Segments {
 		s.PutDefinition(&r.Segments[i])
+	}
+	for _, v := range r.Views {
+		if i := viewAt(s, v.ID); i >= 0 {
+			s.Views[i] = v
+		}
 	}
 	for _, t := range r.Tables {
 		if i := tableAt(s, t.ID); i >= 0 {

@@ -20,7 +20,7 @@ func (n *Node) PutChannel(ctx context.Context, base string, define func(*schema.
 		next.PutDefinition(change.Segment)
 		return next, nil
 	}
-	return n.changeSchemaWith(ctx, base, edit, func(now, _ *schema.Schema) (*catalogCommand, error) {
+	return n.changeSchemaWith(ctx, base, n.keepingViews(ctx, edit), func(now, _ *schema.Schema) (*catalogCommand, error) {
 		return &catalogCommand{Op: catalog.OpPutSegment, Base: now.Base, Name: now.Name, Change: &change}, nil
 	})
 }

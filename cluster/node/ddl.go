@@ -89,7 +89,25 @@ func (n *Node) dropShards(ctx context.Context, sch *schema.Schema) error {
 // read the old ones and writes wait. Then the names move to the new ids. If a value does not fit, and its conversion is not Lossy,
 // nothing changes and the error is a *MisfitError.
 func (n *Node) ChangeSchema(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error)) (*schema.Schema, error) {
-	return n.changeSchemaWith(ctx, name, edit, schemaCommand)
+	return n.changeSchemaWith(ctx, name, n.keepingViews(ctx, edit), schemaCommand)
+}
+
+// keepingViews returns an edit that fails where another would break a view.
+func (n *Node) keepingViews(ctx context.Context, edit func(*schema.Schema) (*schema.Schema, error)) func(*schema.Schema) (*schema.Schema, error) {
+	return func(now *schema.Schema) (*schema.Schema, error) {
+		next, err := edit(now)
+		if err != nil || next == now {
+			return next, err
+		}
+		if err := n.checkViews(ctx, now, next); err != nil {
+			return nil, err
+		}
+		return next, nil
+	}
+}
+
+func (n *Node) checkViews(ctx context.Context, now, next *schema.Schema) error {
+	return relational.CheckEdit(ctx, now, next, bind.Options{Clock: n.Clock(now), Tables: n.Tables(now)})
 }
 
 func (n *Node) changeSchemaWith(ctx context.Context, name string, edit func(*schema.Schema) (*schema.Schema, error), commandOf commandFunc) (*schema.Schema, error) {
@@ -110,9 +128,6 @@ func (n *Node) changeSchemaWith(ctx context.Context, name string, edit func(*sch
 			next, err := edit(now)
 			if err != nil || next == now {
 				return next, err
-			}
-			if err := relational.CheckEdit(ctx, now, next, bind.Options{Clock: n.Clock(now), Tables: n.Tables(now)}); err != nil {
-				return nil, err
 			}
 			n.markNewEventTypes(now, next)
 			req, err = n.schemas.changeWith(ctx, now, next, commandOf)

@@ -22,7 +22,12 @@ func (n *Node) Redefine(ctx context.Context, name string, edit func(catalog.Defi
 		if err == nil && rewrite != nil {
 			err = n.needVersion(catalog.VersionOfSafeDefaults)
 		}
-		return next, err
+		if err != nil || next == now {
+			return next, err
+		}
+		followed := next.Clone()
+		rewrite.ApplyTo(followed)
+		return next, n.checkViews(ctx, now, followed)
 	}
 	commandOf := func(now, next *schema.Schema) (*catalogCommand, error) { return rewriteCommand(rewrite)(now, next) }
 	for {

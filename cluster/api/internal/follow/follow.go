@@ -99,29 +99,67 @@ func (p *planner) sideOf(sch *schema.Schema) side {
 	return side{sch, bind.Options{Clock: p.Clock, Tables: p.Tables(sch), PastRetention: true}}
 }
 
-// definitions rewrites the segments, named values and channels. The text of a static segment may name any of them, so those come last.
+// definitions rewrites the segments, named values, channels and views. A view may name a segment, and the texts of laterTexts a view.
 func (p *planner) definitions() error {
-	for _, static := range []bool{false, true} {
-		for d := range p.before.sch.Definitions() {
-			if d.Static() != static {
-				continue
-			}
-			if err := p.definition(d); err != nil {
-				return err
-			}
+	for d := range p.before.sch.Definitions() {
+		if err := p.definition(d); err != nil {
+			return err
+		}
+	}
+	if err := p.views(); err != nil {
+		return err
+	}
+	for old := range p.before.sch.Definitions() {
+		d, _ := p.after.sch.Definition(old.ID)
+		if err := p.laterTexts(old, d); err != nil {
+			return err
+		}
+		follows := d.Text != old.Text || !slices.Equal(d.Parts, old.Parts) || !slices.Equal(d.Written, old.Written) || d.Address != old.Address
+		if old.IsChannel() && p.guardsOfChannel(old.Name) {
+			follows = true
+		}
+		if follows && (!old.Static() || old.Refreshes()) {
+			p.followers++
+		}
+		if follows || d.Name != old.Name {
+			d.Rewrites++
+			p.Rewrite.Segments = append(p.Rewrite.Segments, *d)
 		}
 	}
 	return nil
 }
 
-// definition rewrites one, after those that it uses.
+// laterTexts rewrites those that no other text depends on: that of a static segment, and those that a reader of views was written in.
+func (p *planner) laterTexts(old, d *schema.Segment) error {
+	e := editor{planner: p, owner: ownerOf(old, p.Mask)}
+	d.Written = slices.Clone(old.Written)
+	for i, text := range d.Written {
+		d.Written[i] = e.text(formOf(old), text)
+	}
+	if old.Static() {
+		d.Text = e.text(condition, old.Text)
+	}
+	if old.Static() && !old.Refreshes() { // its text only tells where its members came from
+		return nil
+	}
+	return e.err
+}
+
+func formOf(d *schema.Segment) form {
+	if d.Value {
+		return value
+	}
+	return condition
+}
+
+// definition rewrites what one means, after those that it uses.
 func (p *planner) definition(old *schema.Segment) error {
-	if p.visited[old.ID] {
+	if p.visited[old.ID] || old.Static() {
 		return nil
 	}
 	p.visited[old.ID] = true
 	for _, id := range old.Uses {
-		if used, exists := p.before.sch.Definition(id); exists && !used.Static() {
+		if used, exists := p.before.sch.Definition(id); exists {
 			if err := p.definition(used); err != nil {
 				return err
 			}
@@ -129,35 +167,20 @@ func (p *planner) definition(old *schema.Segment) error {
 	}
 	d, _ := p.after.sch.Definition(old.ID)
 	e := editor{planner: p, owner: ownerOf(old, p.Mask)}
-	form := condition
-	if old.Value {
-		form = value
-	}
-	d.Text = e.text(form, old.Text)
+	d.Text = e.text(formOf(old), old.Text)
 	d.Parts = slices.Clone(old.Parts)
 	for i := range d.Parts {
 		d.Parts[i].Text = e.text(condition, d.Parts[i].Text)
 	}
-	if e.err != nil && !old.Static() { // the text of a static segment only tells where its members came from
+	if e.err != nil {
 		return e.err
 	}
 	d.Address = p.Renaming.attribute(old.Address)
-	follows := d.Text != old.Text || !slices.Equal(d.Parts, old.Parts) || d.Address != old.Address
-	if old.IsChannel() && p.guardsOfChannel(old.Name) {
-		follows = true
-	}
 	// These two have rules beside those of an expression.
 	if old.IsChannel() || old.ForGuards {
 		if err := bind.Valid(d, p.after.sch, p.after.opt); err != nil && bind.Valid(old, p.before.sch, p.before.opt) == nil {
 			return e.invalid(err)
 		}
-	}
-	if follows && !old.Static() {
-		p.followers++
-	}
-	if follows || d.Name != old.Name {
-		d.Rewrites++
-		p.Rewrite.Segments = append(p.Rewrite.Segments, *d)
 	}
 	return nil
 }
@@ -183,6 +206,8 @@ func ownerOf(d *schema.Segment, mask *policy.Mask) owner {
 		o.kind, o.statement = "named value", "CREATE OR REPLACE ATTRIBUTE"
 	case d.IsChannel():
 		o.kind, o.statement = "channel", "ALTER CHANNEL"
+	case d.Static():
+		o.statement = "CREATE OR REPLACE STATIC SEGMENT"
 	case d.Waterfall():
 		o.kind, o.statement = "waterfall", "CREATE OR REPLACE WATERFALL"
 	}

@@ -34,6 +34,11 @@ func (e *editor) renamed(f form, text string) (string, error) {
 	if s.from(make([]byte, len(s.occurrences)), true) {
 		return s.found, nil
 	}
+	if listed := e.withColumnsListed(was); listed != text {
+		if same, err := e.bind(e.before, f, listed); err == nil && same.meaning() == s.want {
+			return e.renamed(f, listed)
+		}
+	}
 	refusal := diag.New(diag.Conflict, diag.Span{}, "%s would have another meaning%s", e.owner, e.circumstance())
 	if s.failure != nil {
 		refusal = e.invalid(s.failure)
@@ -129,16 +134,26 @@ func (s *search) from(choice []byte, isFirst bool) bool {
 	return false
 }
 
-// suspects returns the occurrences that may be worth replacing next: those in the span of the error, or without any there, all.
-func suspects(choice []byte, at []ast.Span, err error) (left []int) {
+// suspects returns the occurrences that may be worth replacing next, first those in the span of the error. There are none if that has
+// only occurrences which are replaced already.
+func suspects(choice []byte, at []ast.Span, err error) []int {
 	known, _ := errors.AsType[*diag.Error](err)
-	isPlaced := known != nil && slices.ContainsFunc(at, func(one ast.Span) bool { return overlap(one, known.Span) })
+	var placed, others []int
+	blamesChoice := false
 	for i := range choice {
-		if choice[i] == 0 && (!isPlaced || overlap(at[i], known.Span)) {
-			left = append(left, i)
+		switch isPlaced := known != nil && overlap(at[i], known.Span); {
+		case choice[i] == 1:
+			blamesChoice = blamesChoice || isPlaced
+		case isPlaced:
+			placed = append(placed, i)
+		default:
+			others = append(others, i)
 		}
 	}
-	return left
+	if blamesChoice && placed == nil {
+		return nil
+	}
+	return append(placed, others...)
 }
 
 // try binds the text of a choice. at has the occurrences as they lie in its query.
