@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/internal/oneplan"
+	"github.com/musterdb/muster/query/views"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -55,6 +56,17 @@ func CheckUnread(ctx context.Context, stmt ast.Stmt, sch *schema.Schema, opt bin
 		_, _ = p.translateStatement(s) // the rest is checked when it is planned
 	}
 	return mistake
+}
+
+// NoteTypes adds to opt.Types the expressions that flattening replaces, such as a name for a column of a subselect or a view.
+func NoteTypes(ctx context.Context, stmt ast.Stmt, sch *schema.Schema, opt bind.Options) {
+	s := selectToCheck(stmt)
+	if s == nil || !oneplan.IsRewritten(stmt) && len(views.Named(stmt, sch)) == 0 {
+		return
+	}
+	p := newPlanner(ctx, sch, opt.ForOperators())
+	p.asWritten = true
+	_, _ = p.translateStatement(s) // mistakes are found when it is planned
 }
 
 func (p *planner) bindIfUnread(named *namedSelect) {

@@ -148,6 +148,7 @@ func (e *editor) bindTree(s side, b bound) (_ bound, err error) {
 	if e.retyping != nil {
 		b.types = map[ast.Span]plan.Type{}
 		opt.Types = b.types
+		relational.NoteTypes(e.ctx, b.tree, s.sch, opt)
 	}
 	if e.segment != nil && !e.segment.Static() {
 		opt.Segment, _ = s.sch.Definition(e.segment.ID)
