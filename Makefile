@@ -227,7 +227,7 @@ world_test = dir=$$(mktemp -d /dev/shm/muster.XXXXXX 2>/dev/null || mktemp -d) &
 search-world:     ## a step of search: saves each failure in bin/world-failures; NODES=One or Three; ARGS
 	@$(world_test) -run 'TestSearch$(if $(NODES),On$(NODES))' -for $(or $(FOR),5m) -save '$(CURDIR)/bin/world-failures' $(ARGS)
 
-simulate-world:   ## the committed and saved histories of a shop against seven laws; NODES=One or Three; HISTORY=FILE plays one and prints what happens; ARGS
+simulate-world:   ## the committed and saved histories of a shop against eight laws; NODES=One or Three; HISTORY=FILE plays one and prints what happens; ARGS
 ifdef HISTORY
 	@$(world_test) -run TestReplay -history '$(abspath $(HISTORY))' $(ARGS)
 else

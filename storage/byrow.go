@@ -85,11 +85,13 @@ func (w *writer) misfit(row uint32, i int) string {
 		return ""
 	}
 	a, b := c.Int(at), src.Ints[i]
-	if sum := a + b; (sum > a) != (b > 0) && b != 0 {
+	if overflows(a, b) {
 		return fmt.Sprintf("%s + %s does not fit %v", number(a, src.Type), number(b, src.Type), src.Type)
 	}
 	return ""
 }
+
+func overflows(a, b int64) bool { return b != 0 && (a+b > a) != (b > 0) }
 
 // number writes an INT or an unscaled DECIMAL as the language does.
 func number(v int64, t schema.Type) string {

@@ -27,6 +27,7 @@ type Prepared struct {
 	verbatim   bool // see PrepareImport
 
 	notesAddresses bool // as change.Header.NotesAddresses
+	writesHistory  bool // an attribute with a history is written
 
 	replaced []tile.Removed // what the last part has removed, if the next one replaces that row by row
 	serials  uint64         // how many the change has drawn
@@ -109,6 +110,12 @@ func (p *Prepared) prepare(parts []change.Part) (*Prepared, error) {
 			return nil, fmt.Errorf("part %d: %w", i, err)
 		}
 		i += max(1, len(tracks))
+	}
+	if p.writesHistory && !p.verbatim { // an import brings the events too
+		if err := p.recordHistories(); err != nil {
+			p.Abort()
+			return nil, fmt.Errorf("the history of an attribute: %w", err)
+		}
 	}
 	return p, nil
 }

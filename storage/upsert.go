@@ -39,6 +39,7 @@ type upsertColumn struct {
 	setOff []uint32
 	// members says that it is the hidden attribute of a static segment, which has no column.
 	members bool
+	history schema.EventID // as schema.Attribute.History
 }
 
 const noCode = column.NoCode
@@ -75,6 +76,7 @@ func (p *Prepared) upsert(part int, c *change.Upsert) error {
 			return err
 		}
 		st.cols = append(st.cols, col)
+		p.writesHistory = p.writesHistory || col.history != 0
 		st.byRow = st.byRow || slices.Contains(c.Cols[i].Ops, change.OpAdd)
 	}
 	if ordered != nil {
@@ -109,7 +111,7 @@ func (p *Prepared) upsertColumn(c *change.Column, rows []uint32, ordered *ordere
 	if err := c.Check(len(rows)); err != nil {
 		return upsertColumn{}, fmt.Errorf("attribute %q: %w", a.Name, err)
 	}
-	u := upsertColumn{src: c, name: a.Name, attr: a.ID, members: a.Name == "" && p.schema.HidesMembers(a.ID)}
+	u := upsertColumn{src: c, name: a.Name, attr: a.ID, history: a.History, members: a.Name == "" && p.schema.HidesMembers(a.ID)}
 	if ordered != nil && !u.members { // first, so that no text that is out of date gets into a dictionary
 		u.src = ordered.decide(c)
 	}

@@ -35,26 +35,35 @@ func selectionOf(scan *relational.TableScan) consent.Selection {
 	return consent.Selection{Channel: scan.Sought[scan.Table.Key], Contact: scan.Sought[names.Contact]}
 }
 
-// permitScan refuses a caller who may not read a look-up, a list or some choices.
+// permitScan refuses a caller who may not read a look-up, a list, or some choices or transitions.
 func permitScan(p policy.Policy, scan *relational.TableScan, sch *schema.Schema) error {
+	if names.IsTransitions(scan.Table) {
+		return p.PermitTransitions(segmentsOfScan(scan, sch))
+	}
 	if scan.Table.Refusals {
 		return p.PermitChoices(selectionOf(scan).Tables(sch))
 	}
 	return p.PermitTable(scan.Table)
 }
 
-// listChoices reads the choices for each scan of them in a tree.
-func listChoices(ctx context.Context, x *execution, tree *relational.Plan, sch *schema.Schema) (map[*schema.Table]consent.Listing, error) {
-	listings := map[*schema.Table]consent.Listing{}
+// rowListing is the rows of a table that is computed for a statement.
+type rowListing interface {
+	EachRow(use func([]schema.Value) bool)
+}
+
+// listComputedTables reads the choices and the transitions for each scan of them in a tree.
+func listComputedTables(ctx context.Context, x *execution, tree *relational.Plan, sch *schema.Schema) (_ map[*schema.Table]rowListing, err error) {
+	listings := map[*schema.Table]rowListing{}
 	for _, scan := range tree.Tables {
-		if !scan.Table.Refusals {
-			continue
+		switch {
+		case scan.Table.Refusals:
+			listings[scan.Table], err = consent.Of(x.node, sch).List(ctx, selectionOf(scan), x.planMemory.add)
+		case names.IsTransitions(scan.Table):
+			listings[scan.Table], err = listTransitions(ctx, x, scan, sch, tree.Clock)
 		}
-		listing, err := consent.Of(x.node, sch).List(ctx, selectionOf(scan), x.planMemory.add)
 		if err != nil {
 			return nil, err
 		}
-		listings[scan.Table] = listing
 	}
 	return listings, nil
 }

@@ -72,6 +72,9 @@ type frequentEntry struct {
 // values returns the most frequent values of an attribute, or of an event's property. It offers those of a PERSONAL attribute to nobody.
 func (f *frequentValueCache) values(ctx context.Context, s *Session, sch *schema.Schema, event, name string) []string {
 	table := "contacts"
+	if s.masks.of(sch).CheckHistory(event) != nil {
+		return nil
+	}
 	if event != "" {
 		table = lex.Quote(event, '"')
 	} else if a, ok := sch.Attr(name); !ok || a.Personal || a.ID == schema.AttrIDOf {

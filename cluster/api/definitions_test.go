@@ -111,7 +111,7 @@ var noDefinitions = strings.Fields(`
 
 	Schema.Base Schema.Version Schema.Conversions Schema.CreatedForm Schema.NextAttr Schema.NextEvent Schema.NextProp Schema.NextSegment Schema.NextTable Schema.PersonalNames Schema.Originals BaseOptions.First
 	Attribute.ID Attribute.Form Property.ID Property.Form Column.Form EventType.ID EventType.IDProp EventType.IDAdded EventType.TimeForm
-	EventFeed.Since Table.ID Table.Building Table.Created
+	EventFeed.Since HistoryReach.Recorded HistoryReach.Known Table.ID Table.Building Table.Created
 	Segment.ID Segment.Attr Segment.Building Segment.Created Segment.LiveSince Segment.Author Segment.Type
 	Segment.Refreshed Segment.Failure Segment.Masked Segment.FirstAttr Schema.NextView View.ID View.Created ViewUse.Former
 	Segment.Attrs Segment.Events Segment.Props Segment.Uses Segment.Tables Segment.Rewrites Trigger.Rewrites SourceDefinition.Rewrites SourceDefinition.MappedAs

@@ -17,7 +17,7 @@ import (
 // alterOptions runs ALTER … WITH (options).
 func (x *execution) alterOptions(ctx context.Context, stmt *ast.AlterOptions) error {
 	edit := func(stmt *ast.AlterOptions, now *schema.Schema) (*schema.Schema, error) {
-		return write.AlterOptions(stmt, now, x.bindOptions(now))
+		return schemaWithOptions(x, stmt, now, x.bindOptions(now))
 	}
 	sch, err := changeSchema(ctx, x, stmt, edit)
 	changesRoles := slices.ContainsFunc(stmt.Options, func(o ast.Option) bool { return slices.Contains(ast.RoleOptions, strings.ToLower(o.Key.Name)) })

@@ -80,6 +80,10 @@ func (s *Session) compareRows(ctx context.Context, base string, q *diff.Question
 		return nil, diag.New(diag.Forbidden, diag.Span{}, "a COPY into %s replaces events, which needs the roles erase and read", phrase.Name(q.Target)).
 			WithHint("have them granted, or leave corrections out with the option rows = 'repeat'")
 	}
+	// Whether an event is stored would confirm a guess of its values.
+	if err := may.Mask.CheckHistory(q.Target); err != nil {
+		return nil, err
+	}
 	isMasked := func(c diff.Column) bool {
 		attr, _ := sch.Attr(c.Name)
 		return q.Target == bind.ContactsTable && may.Mask.Attribute(attr.ID)

@@ -10,7 +10,6 @@ import (
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/catalog"
-	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/aggregate"
 	"github.com/musterdb/muster/engine/exec/answer"
@@ -141,11 +140,11 @@ func (x *execution) runOperators(ctx context.Context, tree *relational.Plan, sch
 			return err
 		}
 	}
-	choices, err := listChoices(ctx, x, tree, sch)
+	listed, err := listComputedTables(ctx, x, tree, sch)
 	if err != nil {
 		return err
 	}
-	source := pieceSource{node: x.node, sch: sch, policy: x.policy(sch), tables: x.node.Tables(sch), choices: choices, lenient: x.lenientPlan}
+	source := pieceSource{node: x.node, sch: sch, policy: x.policy(sch), tables: x.node.Tables(sch), listed: listed, lenient: x.lenientPlan}
 	budget := answer.GroupBudgetOf(&plan.Query{MaxBytes: source.policy.MaxBytes})
 	var reservation *admission.Reservation
 	err = x.node.WithMemory(ctx, sch, func(ctx context.Context, account reserve.Account) error {
@@ -167,7 +166,7 @@ type pieceSource struct {
 	sch     *schema.Schema
 	policy  policy.Policy
 	tables  catalog.Tables
-	choices map[*schema.Table]consent.Listing
+	listed  map[*schema.Table]rowListing
 	lenient func(context.Context, *plan.Query, *schema.Schema) (*plan.Query, error)
 }
 
@@ -199,10 +198,10 @@ func (s pieceSource) Groups(ctx context.Context, q *plan.Query, use func(*aggreg
 	return s.node.Groups(ctx, q, s.sch, use)
 }
 
-// Table reads a look-up, a list or the choices.
+// Table reads a look-up, a list, the choices or the transitions.
 func (s pieceSource) Table(t *schema.Table, use func([]schema.Value) bool) {
-	if t.Refusals {
-		s.choices[t].EachRow(use)
+	if rows := s.listed[t]; rows != nil {
+		rows.EachRow(use)
 		return
 	}
 	s.tables.Table(t.ID).EachRow(use)

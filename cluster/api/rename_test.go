@@ -81,8 +81,8 @@ func TestEveryDefinitionFollowsEveryRename(t *testing.T) {
 		}
 		undo = append(undo, fmt.Sprintf(statement, to, from))
 	}
-	// The key of a look-up, the ids of objects, and what triggers write into their mails.
-	const want = "sku id trigger id step trigger channel cap_channel trigger step channel"
+	// The key of a look-up, the ids of objects, what triggers write into their mails, and a history with its properties.
+	const want = "sku id trigger old new id step trigger channel cap_channel trigger step channel address.city_changed"
 	if got := strings.Join(refused, " "); got != want {
 		t.Errorf("refused: %s", got)
 	}

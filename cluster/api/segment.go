@@ -369,6 +369,7 @@ func unknownIDsText(n uint64) string {
 func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, where ast.Expr) (node.Written, error) {
 	x.clock = b.clock
 	opt := bind.Options{Clock: b.clock, Params: x.req.Params, ReadCell: tabular.ReadCell, Tables: x.node.Tables(b.sch), Budget: budgetOf(x.planning)}
+	opt.ReadsPast = true
 	if x.req.WarnOfDifferences {
 		opt.Differs = x.warnOfDifference
 	}

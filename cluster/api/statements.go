@@ -62,7 +62,7 @@ func statementTable() []tableRow {
 		// Bases and what their schemas name.
 		handler[*ast.CreateBase]{rule: policy.Server("CREATE BASE"), run: (*execution).createBase},
 		handler[*ast.AlterBase]{ruleBy: policy.OfAlterBase, check: bindsUnder(write.AlterBase), run: (*execution).alterBase},
-		editHandler(create, write.CreateAttribute, func(s *ast.CreateAttribute) string { return "attribute " + s.Name.Name + " created" }),
+		handler[*ast.CreateAttribute]{rule: create, check: binds(write.CreateAttributeAt), run: createAttribute},
 		handler[*ast.CreateValue]{ruleBy: policy.OfCreateValue, check: checksEffects(func(s *ast.CreateValue) []ast.Option { return s.Options }, permits((*execution).definedValue)),
 			run: (*execution).createValue},
 		handler[*ast.CreateEvent]{rule: create, check: bindsUnder(write.CreateEvent), run: createEvent},
@@ -74,7 +74,7 @@ func statementTable() []tableRow {
 		handler[*ast.AlterSegment]{ruleBy: policy.OfAlterSegment, check: checksEffects(func(s *ast.AlterSegment) []ast.Option { return s.Options }, binds(write.AlterSegment)),
 			run: (*execution).alterSegment},
 		handler[*ast.AlterLookup]{rule: alter, check: checkAlterLookup, run: (*execution).alterLookup},
-		handler[*ast.AlterOptions]{rule: alter, check: binds(write.AlterOptions), run: (*execution).alterOptions},
+		handler[*ast.AlterOptions]{rule: alter, check: permits(schemaWithOptions), run: (*execution).alterOptions},
 		handler[*ast.DropVersions]{rule: policy.Base("DROP VERSIONS", auth.Define|auth.Erase), check: bindsUnder(segmentOfDropVersions), run: (*execution).dropVersions},
 		handler[*ast.CreateWaterfall]{ruleBy: policy.OfCreateWaterfall, check: checksEffects(func(s *ast.CreateWaterfall) []ast.Option { return s.Options }, permits((*execution).definedWaterfall)),
 			run: (*execution).createWaterfall},

@@ -62,7 +62,7 @@ func (x *execution) boundTriggerOf(owner *catalog.OfCampaign, stmt *ast.CreateTr
 		return nil, nil, err
 	}
 	// A trigger sends data out of the server, so its creator must be allowed to see all that it sends.
-	if err := x.policy(sch).Mask.CheckTrigger(ch.Definition); err != nil {
+	if err := cmp.Or(x.policy(sch).Mask.CheckTrigger(ch.Definition), checkRecordedHistory(x, ch.Definition, sch)); err != nil {
 		return nil, nil, err
 	}
 	old := x.node.Catalog().Trigger(sch.Base, ch.Name)

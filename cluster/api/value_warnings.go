@@ -76,7 +76,7 @@ func (x *execution) mayLookAt(c *lint.Column, sch *schema.Schema) bool {
 	if c.Lookup != nil {
 		return p.PermitTable(c.Lookup) == nil
 	}
-	return p.Roles.Has(auth.Read) && !p.Mask.Attribute(c.Attr)
+	return p.Roles.Has(auth.Read) && !p.Mask.Attribute(c.Attr) && !p.Mask.Property(c.Prop)
 }
 
 // eachTexts asks the dictionaries of a column. A SET of a look-up has none.
@@ -120,7 +120,7 @@ func (x *execution) unknownValue(ctx context.Context, e *lint.Equal, value strin
 		w.Msg = fmt.Sprintf("no event %s has %s %s", phrase.Name(e.Of), phrase.Name(e.Name), phrase.Text(value))
 	}
 	// Values of a PERSONAL attribute are never suggested, and a large dictionary is not worth the search.
-	if e.Personal || texts > maxSuggested*sch.Options.Spread || len(value) > maxValueBytes {
+	if e.Personal || slices.Contains(sch.PersonalProperties(), e.Prop) || texts > maxSuggested*sch.Options.Spread || len(value) > maxValueBytes {
 		return w, true
 	}
 	if near, ok := x.nearest(ctx, e, value, sch); ok {

@@ -30,6 +30,7 @@ func (x *execution) bindOptions(sch *schema.Schema) bind.Options {
 	if x.tree != nil {
 		opt.Dialect = x.tree.dialect
 		opt.IsSQL = takesDialect(x.tree.stmt)
+		opt.ReadsPast = readsPast(x.tree.stmt)
 		opt.Unnamed = lenient.Unnamed(x.tree.stmt, sch)
 	}
 	if x.req.Zone != nil && x.tree != nil && (takesDialect(x.tree.stmt) || ast.TraitsOf(x.tree.stmt).Kind == ast.StmtWrite) {

@@ -40,7 +40,7 @@ func Extension(now, next *schema.Schema) *schema.Schema {
 func sameEvent(a, b *schema.EventType) bool {
 	return a.ID == b.ID && a.Name == b.Name && a.IDProp == b.IDProp && a.HasID == b.HasID && a.Keep == b.Keep && a.Object == b.Object &&
 		a.IDAdded == b.IDAdded && a.Repeats == b.Repeats && a.Feed == b.Feed && a.TimeForm == b.TimeForm && a.DisplayName == b.DisplayName && slices.Equal(a.Props, b.Props) &&
-		a.Copy.Equal(b.Copy) && a.Meaning == b.Meaning
+		a.Copy.Equal(b.Copy) && a.Meaning == b.Meaning && a.History == b.History
 }
 
 // frame is a schema without what an extension may change, and without segments and tables, which have commands of their own.

@@ -70,6 +70,11 @@ func (d *TriggerDefinition) missingOfEvents(s *schema.Schema) string {
 			return "event " + name
 		}
 	}
+	for _, name := range []string{d.Rules().Record, d.Rules().RecordHoldout} {
+		if ev, ok := s.Event(name); ok && ev.IsHistory() {
+			return "event " + name + " that can record mails"
+		}
+	}
 	for _, condition := range d.StepConditions {
 		if what := condition.missing(s); what != "" {
 			return what
@@ -98,6 +103,9 @@ func (t *Trigger) keepEvents(next *schema.Schema) error {
 // CheckMailRecord refuses an event type, which may be nil, as the record of mails if its ID cannot hold a mail's key. A mail that is
 // reported twice, as after a merge, would be recorded twice.
 func CheckMailRecord(ev *schema.EventType) error {
+	if ev != nil && ev.IsHistory() {
+		return diag.New(diag.Invalid, diag.Span{}, "%q is the history of an attribute, and cannot record mails", ev.Name).WithHint("name another event type")
+	}
 	if ev == nil {
 		return nil
 	}

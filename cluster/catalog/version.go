@@ -49,7 +49,7 @@ func (c *Command) NeedsVersion() uint64 {
 		c.Trigger != nil && c.Trigger.Definition != nil && c.Trigger.Definition.HasStepChannels(),
 		c.Protection != nil && c.Protection.Kind == RefusalsSubject && c.Protection.Name == tables.FactsTable,
 		c.Protection != nil && c.Protection.Kind == EventSubject && !c.Protection.Dropped,
-		c.Schema != nil && (slices.ContainsFunc(c.Schema.Events, hasRepeatRule) || c.Schema.TracksPersonalValues()),
+		c.Schema != nil && (slices.ContainsFunc(c.Schema.Events, hasRepeatRule) || c.Schema.TracksPersonalValues() || c.Schema.HasHistories()),
 		c.Principal != nil && c.Principal.Put != nil && (c.Principal.Put.Limits.CommitEachWrite || c.Principal.Put.Limits.IgnoreLocks):
 		return VersionOfSafeDefaults
 	case c.Source != nil && c.Source.Definition != nil:

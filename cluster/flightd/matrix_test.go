@@ -29,12 +29,14 @@ var canaries = regexp.MustCompile(`(?i)canary|918273645546`)
 const foreignBase = "shoq"
 
 const matrixData = `CREATE BASE shop WITH (spread = 1)
-CREATE ATTRIBUTE email TEXT PERSONAL
+CREATE ATTRIBUTE email TEXT PERSONAL WITH (history = 400d)
 CREATE ATTRIBUTE salary INT PERSONAL
 CREATE ATTRIBUTE moved TIMESTAMP PERSONAL
 CREATE ATTRIBUTE ailments SET PERSONAL
 UPSERT CONTACT 'c1' SET age = 35, country = 'PL', email = 'canary1@x.pl', salary = 918273645546, ailments = ailments + 'canary'
 UPSERT CONTACT 'c2' SET age = 39, country = 'PL', email = 'canary2@x.pl', salary = 918273645546
+ALTER ATTRIBUTE age WITH (history = 400d)
+INSERT INTO email_changed (contact, time, old, new) VALUES ('c1', now() - 9d, 'canary0@x.pl', 'canary1@x.pl')
 TRACK visit FOR 'c1' (page = '/')
 CREATE OBJECT pet
 CREATE LOOKUP pages (kind TEXT) KEY page
@@ -63,6 +65,7 @@ var (
 		"DID visit[page = contact.email]", "DID visit SINCE moved", "DID SEQUENCE (visit THEN visit[page = contact.email])",
 		"IN TOP 1 BY salary", "IN TOP 1 BY age AMONG email IS NULL", "age < POPULATION(max, salary)", "ANY OF SAME email (age > 1)",
 		"IN SEGMENT indirect", "IN SEGMENT pay.rest", "IN SEGMENT risen", "ENTERED SEGMENT rich WITHIN 1d", "IN SEGMENT rich FOR 1ms", "IN SEGMENT households",
+		"DID email_changed[old LIKE 'c%']", "email AS OF created_at IS NULL",
 	}
 	personalPlaces = []string{
 		"COUNT %s", "SELECT (%s) AS x FROM contacts", "SELECT id FROM contacts ORDER BY (%s)", "SELECT count(*) FROM contacts GROUP BY (%s)",
@@ -71,6 +74,8 @@ var (
 		"CREATE OR REPLACE SEGMENT mine AS %s", "CREATE OR REPLACE STATIC SEGMENT kept AS %s", "CREATE OR REPLACE WATERFALL fall AS a: %s, rest",
 	}
 	personalUses = []string{
+		"COUNT email IS NULL AS OF now() - 1d", "COUNT IN SEGMENT rich AS OF now() - 1ms", "SELECT max(new) FROM email_changed", "SELECT * FROM transitions",
+		"SELECT count(*) FROM visit GROUP BY contact.email AS OF time",
 		"COUNT email = 'canery1@x.pl'", "SELECT email FROM contacts ORDER BY 1", "SELECT email FROM contacts GROUP BY email", "SELECT max(salary) FROM contacts",
 		"SELECT country FROM contacts GROUP BY country HAVING max(salary) > 1", "SELECT count(*) FROM contacts GROUP BY WATERFALL pay", "OVERLAP adults, indirect",
 		"DESCRIBE email", "DESCRIBE direct", "DESCRIBE pay", "SHOW HISTORY OF SEGMENT rich", "EXPLAIN ENGLISH COUNT IN SEGMENT direct",
@@ -85,8 +90,9 @@ var (
 	searched = []string{
 		"SELECT email, salary FROM contacts WHERE id = 'c1'", "SELECT contact.email FROM visit", "DESCRIBE LIST blocked", "DESCRIBE friends",
 		"EXPLAIN ANALYZE SELECT * FROM contacts", "EXPLAIN CONTACT 'c1' IN SEGMENT friends", "DESCRIBE BASE shoqq", "GET /v1/statements",
+		"SELECT * FROM email_changed", "SELECT * FROM contacts AS OF now() - 1d", "SELECT contact.email AS OF time FROM visit", "DESCRIBE email_changed",
 	}
-	completed = []string{"COUNT email = '", "COUNT ailments HAS '", "COUNT DID visit[contact.email = '", "COUNT DID visit[email = '", "COUNT IN SEGMENT ", "USE "}
+	completed = []string{"COUNT DID email_changed[new = '", "COUNT email = '", "COUNT ailments HAS '", "COUNT DID visit[contact.email = '", "COUNT DID visit[email = '", "COUNT IN SEGMENT ", "USE "}
 )
 
 // right is a row of the manual's table.

@@ -46,6 +46,9 @@ func (n *Node) WriteBlocks(ctx context.Context, sch *schema.Schema, blocks []Blo
 		}
 		parts = append(parts, fitted.Parts...)
 	}
+	if err := n.noteFilledHistories(ctx, sch, parts); err != nil {
+		return nil, err
+	}
 	done, err := observed(ctx, n, sch, parts, true, func(ctx context.Context) ([]Written, error) { return writeBlocks(ctx, n, sch, blocks) })
 	for b := range done {
 		if err == nil {

@@ -132,6 +132,9 @@ func (r *Rehearsal) replace(now, next *schema.Schema) (*schema.Schema, error) {
 
 // Write implements Store. Its result has only the rows of contacts that are Missing, the suppressed rows and the conflicts of ids.
 func (r *Rehearsal) Write(ctx context.Context, sch *schema.Schema, ch *change.Change, _ Batch) (done Written, err error) {
+	if _, err := filledHistories(sch, ch.Parts); err != nil {
+		return done, err
+	}
 	ch, done.Rejected, err = r.n.withoutSuppressed(ctx, sch, ch)
 	if err != nil {
 		return done, err

@@ -47,6 +47,7 @@ func (n *Node) serveReads() {
 	segmentSinceInspection.serve(n)
 	keptInspection.serve(n)
 	transitionsInspection.serve(n)
+	listingInspection.serve(n)
 	liveCountInspection.serve(n)
 	if n.network == nil {
 		return

@@ -162,8 +162,8 @@ func (sc *schemaChanger) replace(ctx context.Context, now, next *schema.Schema, 
 	return sc.commitChange(ctx, now, req)
 }
 
-// commitChange commits a change in the catalog. It then propagates it to the groups, if it drops data or the base has live segments.
-// The caller holds ddl.
+// commitChange commits a change in the catalog. It then propagates it to the groups, if it drops data, begins a history, or the base has
+// live segments. The caller holds ddl.
 func (sc *schemaChanger) commitChange(ctx context.Context, now *schema.Schema, req schemaChange) (*schema.Schema, error) {
 	// Live segments are prepared before the commit: if that fails, the catalog is unchanged.
 	if edited := req.Live.value; edited != nil {
@@ -186,7 +186,7 @@ func (sc *schemaChanger) commitChange(ctx context.Context, now *schema.Schema, r
 	next := res.value.Schema
 	// The beginning of a change of types is propagated by convert, which needs the groups' answers.
 	dropping := drops.FromShards(now, next)
-	groupsNeedIt := dropping || live.Any(now) || live.Any(next)
+	groupsNeedIt := dropping || next.BeginsHistory(now) || live.Any(now) || live.Any(next)
 	if groupsNeedIt && !next.Converting() {
 		_, err = sc.propagateSchema(ctx, groupsOfBase(next), next, dropping)
 	}

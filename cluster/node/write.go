@@ -52,6 +52,9 @@ func (n *Node) Write(ctx context.Context, sch *schema.Schema, ch *change.Change,
 	if sch.Options.Frozen && change.RowCount(ch) > 0 {
 		return Written{}, catalog.ErrFrozen
 	}
+	if err := n.noteFilledHistories(ctx, sch, ch.Parts); err != nil {
+		return Written{}, err
+	}
 	ch, err := n.withFittingIDChecks(ctx, sch, ch)
 	if err != nil {
 		return Written{}, err

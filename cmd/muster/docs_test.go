@@ -18,7 +18,7 @@ import (
 var docsThatRun = []string{
 	"README.md", "docs/tutorial/first-steps.md", "docs/how-to/load-files.md", "docs/how-to/load-every-night.md", "docs/how-to/restore-a-base.md",
 	"docs/how-to/segment-from-ids.md", "docs/how-to/double-opt-in.md", "docs/how-to/export-for-a-campaign.md", "docs/reference/http.md",
-	"docs/reference/live-segments.md", "docs/explanation/data-model.md", "docs/how-to/merge-contacts.md",
+	"docs/reference/live-segments.md", "docs/reference/history.md", "docs/explanation/data-model.md", "docs/how-to/merge-contacts.md",
 	"docs/how-to/handle-privacy-requests.md", "docs/how-to/common-queries.md", "docs/how-to/troubleshoot.md",
 	"docs/how-to/abandoned-carts.md", "docs/how-to/rfm.md", "docs/how-to/revenue-per-email.md",
 	"docs/how-to/active-and-dormant.md", "docs/how-to/funnels-and-cohorts.md", "docs/how-to/orders-and-lines.md",

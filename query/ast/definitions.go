@@ -6,6 +6,7 @@ const (
 	OptionLabels      = "labels"       // of a segment or a waterfall
 	OptionDisplayName = "display_name" // of an attribute, an event type, a type of objects or a property
 	OptionInferred    = "inferred"     // the type of an attribute or a property widens when a value needs it
+	OptionHistory     = "history"      // for how long the changes of an attribute are kept, or none
 )
 
 // The options by which an event type declares what its events mean.
@@ -37,7 +38,7 @@ func ListsProperties(option string) bool {
 var (
 	DescriptionOptions = []string{OptionDescription, OptionLabels} // a segment or a waterfall
 	LookupOptions      = []string{OptionInferred}
-	AttributeOptions   = []string{OptionDisplayName, OptionInferred}                                                                  // an attribute or a property
+	AttributeOptions   = []string{OptionDisplayName, OptionInferred, OptionHistory}                                                   // an attribute or a property
 	EventOptions       = append([]string{OptionDisplayName, OptionRows, OptionKey, OptionBatchLabels, OptionSources}, RoleOptions...) // an event type or a type of objects
 )
 

@@ -71,6 +71,9 @@ type Options struct {
 	// FollowsViews lets Inline take a condition that reads views. Its caller does not store the result, or derives it again when they
 	// change.
 	FollowsViews bool
+	// ReadsPast has an AS OF in the past read the histories of attributes and the transitions of live segments. It must not be set for
+	// a text that is stored, or is to be.
+	ReadsPast bool
 	// Budget is optional. It is charged as the plan grows.
 	Budget Budget
 
@@ -126,6 +129,9 @@ type binder struct {
 	unnamed        func(string) bool // see Options
 	omitsValues    bool              // see Options.OmitsNamedValues
 	storedKeysOnly bool              // see Options
+
+	readsPast bool // see Options
+	past      past
 
 	relation Resolver // resolves the columns of joins and subqueries; nil for a single table
 
@@ -207,6 +213,7 @@ func newBinder(sch *schema.Schema, opt Options, sc names.Scope) (*binder, error)
 		sqlTypes:       opt.sqlTypes,
 		clocks:         opt.clocks,
 		isSQL:          opt.IsSQL,
+		readsPast:      opt.ReadsPast,
 		stores:         opt.Stores,
 		sendsFields:    opt.sendsFields,
 		forOperators:   opt.forOperators,
@@ -303,6 +310,7 @@ func (b *binder) asOfAndWhere(q *plan.Query, where, asOf ast.Expr) (err error) {
 		if err != nil {
 			return err
 		}
+		b.past = b.pastAt(b.clock)
 	}
 	b.statementClock = b.clock
 	q.Clock = b.clock

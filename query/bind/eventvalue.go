@@ -154,8 +154,10 @@ func (b *binder) nameInArgument(x *ast.Name) (plan.Expr, error) {
 	if look, ok := e.(*plan.Look); ok {
 		ofEvent = keyProperty(look) != nil
 	}
-	_, isAttr := b.sch.Attr(name)
+	a, isAttr := b.sch.Attr(name)
 	switch {
+	case !arg.outer.Table && a.History != 0 && b.past.isSet:
+		return nil, pastInBracketsError(name, x.Span())
 	case !arg.outer.Table && (isAttr || err != nil):
 		err = b.withScope(arg.outer, func() (err error) {
 			e, err = b.name(x)
@@ -168,6 +170,8 @@ func (b *binder) nameInArgument(x *ast.Name) (plan.Expr, error) {
 			return nil, d.WithHint("write %s, or %s.%s for the row's", own, phrase.Name(arg.outer.Row.Name), phrase.Expr(x))
 		}
 		return nil, d.WithHint("write %s", own)
+	case err == nil:
+		return b.inPast(e, x.Span())
 	}
 	return e, err
 }

@@ -129,6 +129,9 @@ func (b *binder) expr(x ast.Expr) (e plan.Expr, err error) {
 		if x.Fn.Name == ast.WaterfallFn {
 			return b.waterfallCall(x)
 		}
+		if x.Fn.Name == ast.ValueAsOf {
+			return b.valueAsOf(x)
+		}
 		if param := ast.TreeParam(x); param != nil {
 			return unknownTree(param, b.params)
 		}

@@ -42,7 +42,7 @@ func HasIntegerKey(t *schema.Table, sch *schema.Schema, tables Tables) bool {
 
 // unstoredKeyKind returns the type that a key showed before data format 16, from which on the catalog stores it.
 func unstoredKeyKind(t *schema.Table, sch *schema.Schema, tables Tables) schema.Kind {
-	if t.List() || t.Refusals || onlyTextKeys(tables) {
+	if t.List() || t.Refusals || names.IsTransitions(t) || onlyTextKeys(tables) {
 		return schema.KindText
 	}
 	return sch.KeyKindFor(t.Key)

@@ -45,6 +45,9 @@ func (b *binder) sameAttr(n *ast.Name) (*plan.Attr, error) {
 	switch {
 	case !ok && b.scope.Value(n) != nil:
 		return nil, names.UnknownAttribute(b.sch, n)
+	case PastAttribute(e, b.sch) != nil:
+		return nil, diag.New(diag.Invalid, n.Span(), "OF SAME cannot group contacts by the past values of %s", phrase.Expr(n)).
+			WithHint("write a subquery with GROUP BY %s", phrase.Expr(n))
 	case !ok:
 		return nil, diag.New(diag.Invalid, n.Span(), "OF SAME takes an attribute of contacts, such as account_id")
 	case a.ID == schema.AttrIDOf:

@@ -108,9 +108,12 @@ func (b *binder) reference(x *ast.InSegment, n ast.SegmentName, of definition) (
 		if err != nil {
 			return nil, err
 		}
-		outer := b.rels.asOf
+		outer, outerPast := b.rels.asOf, b.past
 		b.rels.asOf += " AS OF " + print.Expr(x.AsOf)
-		defer func() { b.rels.asOf = outer }()
+		defer func() { b.rels.asOf, b.past = outer, outerPast }()
+		if isStored := len(b.refs.path) > 0 || b.scope.Needs != nil; !isStored {
+			b.past = b.pastAt(clock)
+		}
 	}
 	switch {
 	case of.seg.Static():
@@ -119,6 +122,8 @@ func (b *binder) reference(x *ast.InSegment, n ast.SegmentName, of definition) (
 		return b.stayed(x, of)
 	case x.For != nil:
 		return nil, notLiveError(x.For.At, of, "who fitted its condition then is IN SEGMENT "+of.name()+" AS OF now() - "+x.For.Text)
+	case of.seg.Live() && b.past.isSet && clock == b.past.at:
+		return b.liveInPast(x, n, of)
 	case of.part == wholeSegment:
 		return b.inlineSegment(of, n.Name.At, clock)
 	}

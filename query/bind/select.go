@@ -214,7 +214,7 @@ func (b *binder) star(q *plan.Query, at diag.Span) error {
 		return nil
 	}
 	for _, a := range append(schema.SystemAttributes(), b.sch.Attrs...) {
-		q.Items = append(q.Items, plan.Item{Name: a.Name, X: names.Attr(a)})
+		q.Items = append(q.Items, plan.Item{Name: a.Name, X: b.pastColumn(a, at)})
 	}
 	if b.omitsValues {
 		return nil

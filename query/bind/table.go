@@ -115,7 +115,7 @@ func RelationColumns(r names.Relation, sch *schema.Schema, tables Tables) (colum
 	switch r.Kind {
 	case names.ListRelation:
 		return []schema.Column{{Name: names.ListColumn, Type: textType.Type}}
-	case names.LookupRelation, names.ChoicesRelation:
+	case names.LookupRelation, names.ChoicesRelation, names.TransitionsRelation:
 		return append([]schema.Column{{Name: r.Table.Key, Type: KeyType(r.Table, sch, tables)}}, r.Table.Columns...)
 	}
 	for _, item := range AllColumns(r.Name, sch) {

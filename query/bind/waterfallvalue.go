@@ -19,6 +19,9 @@ import (
 // nameOrWaterfall binds a name of a row.
 func (b *binder) nameOrWaterfall(x *ast.Name) (plan.Expr, error) {
 	e, err := b.scope.Name(x)
+	if err == nil {
+		return b.inPast(e, x.Span())
+	}
 	if d, ok := errors.AsType[*diag.Error](err); !ok || d.Code != diag.Name {
 		return e, err
 	}

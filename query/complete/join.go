@@ -123,7 +123,7 @@ func (o *offers) columnsOfTable(name string) {
 		o.attributes(false, append(slices.Clone(o.sch.Attrs), schema.SystemAttributes()...))
 	case names.EventRelation, names.ObjectRelation:
 		o.properties([]*schema.EventType{r.Event}, false)
-	case names.LookupRelation, names.ChoicesRelation:
+	case names.LookupRelation, names.ChoicesRelation, names.TransitionsRelation:
 		o.named(KindProperty, r.Table.Key, false, "the key")
 		for _, c := range r.Table.Columns {
 			o.named(KindProperty, c.Name, false, c.Type.String())

@@ -102,6 +102,9 @@ func (w *writer) call(x *ast.Call) string {
 		return "today"
 	}
 	args := w.values(x.Args)
+	if x.Fn.Name == ast.ValueAsOf && len(args) == 2 {
+		return args[0] + " as of " + args[1]
+	}
 	if x.Fn.Name == "extract" && len(args) == 2 {
 		return "the " + strings.Trim(args[0], "'") + " of " + args[1]
 	}

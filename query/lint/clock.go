@@ -10,10 +10,10 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// AS OF moves the clock and nothing else. What does not look at the clock is the same at every instant, which who
+// AS OF moves the clock, and reads histories and transitions. What looks at none of these is the same at every instant, which who
 // asks "who was a VIP three months ago?" does not expect.
 
-const whatWasThen = "AS OF moves the clock, not attributes and lists, which are those of now; ask what contacts did, or keep today's members: CREATE STATIC SEGMENT name AS …"
+const whatWasThen = "lists, and attributes without a history, are those of now under AS OF; record changes with ALTER ATTRIBUTE name WITH (history = 400d), or keep today's members: CREATE STATIC SEGMENT name AS …"
 
 // clock warns of a statement's AS OF that changes nothing.
 func (c *checker) clock(where, asOf ast.Expr) {
@@ -129,7 +129,7 @@ func (c *checker) timeless(x ast.Expr) bool {
 			*ast.Has, *ast.SubsetOf, *ast.Case, *ast.TryCast:
 		case *ast.Name:
 			a, ok := c.sch.Attr(ast.Dotted(x.Parts))
-			same, about = same && ok, about || ok && a.Name != "id"
+			same, about = same && ok && a.History == 0, about || ok && a.Name != "id"
 		case *ast.Call:
 			same = same && !clockFunctions[x.Fn.Name]
 		case *ast.InSegment:
@@ -156,7 +156,7 @@ func (c *checker) timelessSegment(s *schema.Segment, seen map[schema.SegmentID]b
 		return s.Static()
 	}
 	seen[s.ID] = true
-	if len(s.Events) > 0 || len(s.Attrs)+len(s.Uses) == 0 || asksClock(s.Text) {
+	if s.Live() && !c.isStored || len(s.Events) > 0 || len(s.Attrs)+len(s.Uses) == 0 || asksClock(s.Text) {
 		return false
 	}
 	for _, p := range s.Parts {
@@ -165,7 +165,7 @@ func (c *checker) timelessSegment(s *schema.Segment, seen map[schema.SegmentID]b
 		}
 	}
 	for _, id := range s.Attrs {
-		if a, ok := c.sch.AttrByID(id); !ok || a.Type.Kind == schema.KindDate || a.Type.Kind == schema.KindTimestamp {
+		if a, ok := c.sch.AttrByID(id); !ok || a.History != 0 && !c.isStored || a.Type.Kind == schema.KindDate || a.Type.Kind == schema.KindTimestamp {
 			return false
 		}
 	}

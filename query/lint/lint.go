@@ -70,6 +70,8 @@ type checker struct {
 	ordered []Ordered
 	own     ownClock       // whether the statement has an AS OF
 	reached *ast.InSegment // the reference whose AS OF was warned of last
+	// isStored says that the statement defines a segment, in which AS OF reads neither histories nor transitions.
+	isStored bool
 
 	readsParams bool
 	isBound     bool // literals have taken the place of parameters
@@ -81,6 +83,9 @@ func (c *checker) warn(at diag.Span, msg, hint string) {
 }
 
 func (c *checker) stmt(s ast.Stmt) {
+	if definition, ok := s.(*ast.CreateSegment); ok {
+		c.isStored = definition.Kind != ast.SegmentStatic
+	}
 	switch s := s.(type) {
 	case *ast.Count:
 		c.own = clockOf(s.AsOf)

@@ -173,7 +173,8 @@ var picks = map[string]bool{"first": true, "last": true, "min": true, "max": tru
 
 func (u *unit) attrColumn(name string, kind schema.Kind) (Column, bool) {
 	a, ok := u.sch.Attr(name)
-	if !ok || a.Type.Kind != kind || a.ID < schema.FirstAttrID {
+	mayBePast := a.History != 0 && u.own == setClock // no contact need have the value now
+	if !ok || a.Type.Kind != kind || a.ID < schema.FirstAttrID || mayBePast {
 		return Column{}, false
 	}
 	return Column{Attr: a.ID, Name: name, Of: "contact", Personal: a.Personal}, true

@@ -104,7 +104,8 @@ func (s Scope) Objects(sel *ast.Selector) ([]*schema.EventType, error) {
 // events only. The two do not mix.
 func (s Scope) Things(sel *ast.Selector) ([]*schema.EventType, error) {
 	if sel.Any {
-		types := s.inOrder(func(ev *schema.EventType) bool { return !ev.Object })
+		// A history is passive anyway, and its KEEP and its properties must not make a stored condition invalid.
+		types := s.inOrder(func(ev *schema.EventType) bool { return !ev.Object && !ev.IsHistory() })
 		if len(types) == 0 {
 			return nil, diag.New(diag.Invalid, sel.At, "this base has no events").WithHint("create one with CREATE EVENT, or TRACK one")
 		}

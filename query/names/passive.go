@@ -40,7 +40,7 @@ func (p Passive) Equal(other Passive) bool {
 // PassiveOf returns the passive events of a type.
 func PassiveOf(ev *schema.EventType) (p Passive) {
 	m := &ev.Meaning
-	if m.Passive || ev.Name == PlanEvent || IsPlan(ev) || m.Writer == schema.WrittenByTrigger && m.Role == "" {
+	if m.Passive || ev.IsHistory() || ev.Name == PlanEvent || IsPlan(ev) || m.Writer == schema.WrittenByTrigger && m.Role == "" {
 		return Passive{All: true}
 	}
 	test := func(name string, kind schema.Kind, values []string) {

@@ -29,6 +29,7 @@ const (
 	LookupRelation
 	ListRelation
 	ChoicesRelation
+	TransitionsRelation
 )
 
 // Relation is a table that FROM can name. Its pointers are into the schema.
@@ -36,11 +37,16 @@ type Relation struct {
 	Name  string
 	Kind  RelationKind
 	Event *schema.EventType // of events or objects
-	Table *schema.Table     // of a look-up, a list or the choices
+	Table *schema.Table     // of a look-up, a list, the choices or the transitions
 }
 
 // Writable says whether INSERT, DELETE FROM and COPY take the table. A list is changed by ALTER LIST.
-func (r Relation) Writable() bool { return r.Kind != ListRelation && r.Kind != ChoicesRelation }
+func (r Relation) Writable() bool { return r.Kind != ListRelation && !r.IsComputed() }
+
+// IsComputed says whether the table is none of the base's own. Its first column is no key.
+func (r Relation) IsComputed() bool {
+	return r.Kind == ChoicesRelation || r.Kind == TransitionsRelation
+}
 
 // Updatable says whether UPDATE takes the table.
 func (r Relation) Updatable() bool { return r.Writable() && r.Kind != EventRelation }
@@ -61,6 +67,9 @@ func FindRelation(sch *schema.Schema, name string) (Relation, bool) {
 	}
 	if name == ChoicesTable {
 		return choicesRelation(), true
+	}
+	if name == TransitionsTable {
+		return transitionsRelation(), true
 	}
 	return Relation{}, false
 }
@@ -111,12 +120,13 @@ func UnknownRelation(sch *schema.Schema, n ast.Ident) *diag.Error {
 
 // NotInShards is the error of a FROM that names neither contacts nor events or objects, where one plan of the shards is to read it.
 func NotInShards(sch *schema.Schema, n ast.Ident) *diag.Error {
-	if _, exists := FindRelation(sch, n.Name); !exists {
+	r, exists := FindRelation(sch, n.Name)
+	if !exists {
 		return UnknownRelation(sch, n)
 	}
 	what := "a look-up or a list"
-	if IsChoices(sch, n.Name) {
-		what = ChoicesTable
+	if r.IsComputed() {
+		what = r.Name
 	}
 	return diag.New(diag.Name, n.At, "%s cannot be read as a table here", what).
 		WithHint("read %s in a SELECT of its own", phrase.Name(n.Name)).Because(diag.NotOnePlan)
@@ -134,6 +144,9 @@ func UnknownTarget(sch *schema.Schema, n ast.Ident) *diag.Error {
 	if IsChoices(sch, n.Name) {
 		return diag.New(diag.Name, n.At, "%s takes only SELECT, and DELETE FROM without RETURNING", ChoicesTable).
 			WithHint("UNSUBSCRIBE and SUBSCRIBE add choices")
+	}
+	if r, _ := FindRelation(sch, n.Name); r.Kind == TransitionsRelation {
+		return diag.New(diag.Name, n.At, "%s takes only SELECT", TransitionsTable).WithHint("change the contacts, or the condition of the segment")
 	}
 	return unknownAmong(WritableRelations(sch), sch, n)
 }

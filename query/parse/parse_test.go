@@ -191,7 +191,7 @@ func TestPrintAsOf(t *testing.T) {
 			{X: top(did), Alias: &ast.Ident{Name: "a"}}}},
 		"EXPLAIN CONTACT 'c' WHERE (IN SEGMENT v) AS OF t":                           &ast.ExplainContact{ID: &ast.Literal{Kind: ast.LitText, Text: "c"}, Where: ref(), AsOf: now},
 		"SELECT a FROM contacts WHERE (NOT IN SEGMENT v) AS OF t":                    &ast.Select{Items: items, From: contacts, Where: not, AsOf: now},
-		"SELECT a FROM contacts WHERE NOT IN SEGMENT v GROUP BY a AS OF t":           &ast.Select{Items: items, From: contacts, Where: not, Group: []ast.Expr{name("a")}, AsOf: now},
+		"SELECT a FROM contacts WHERE NOT IN SEGMENT v GROUP BY a AS OF (t)":         &ast.Select{Items: items, From: contacts, Where: not, Group: []ast.Expr{name("a")}, AsOf: now},
 		"SELECT a FROM contacts GROUP BY IN SEGMENT v, (IN SEGMENT v) AS OF t":       &ast.Select{Items: items, From: contacts, Group: []ast.Expr{ref(), ref()}, AsOf: now},
 		"SELECT a FROM contacts GROUP BY IN SEGMENT v HAVING (IN SEGMENT v) AS OF t": &ast.Select{Items: items, From: contacts, Group: []ast.Expr{ref()}, Having: ref(), AsOf: now},
 		"SELECT a FROM contacts HAVING IN SEGMENT v LIMIT 1 AS OF t": &ast.Select{Items: items, From: contacts, Having: ref(),

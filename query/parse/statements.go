@@ -83,7 +83,7 @@ var forms = map[string]*form{
 		[]clause{{words: "CREATE ATTRIBUTE"}, {words: "PERSONAL"}, {words: "WITH (", silent: true}}, production[createAttributeStmt](), nil},
 	"CREATE ATTRIBUTE AS": valueForm("CREATE ATTRIBUTE"),
 	"CREATE OR ATTRIBUTE": valueForm("CREATE OR REPLACE ATTRIBUTE"),
-	"ALTER ATTRIBUTE": {"ALTER ATTRIBUTE name TYPE type [ON ERROR NULL], ALTER ATTRIBUTE name [NOT] PERSONAL, or ALTER ATTRIBUTE name WITH (display_name = 'text')",
+	"ALTER ATTRIBUTE": {"ALTER ATTRIBUTE name TYPE type [ON ERROR NULL], ALTER ATTRIBUTE name [NOT] PERSONAL, or ALTER ATTRIBUTE name WITH (display_name = 'text', history = 400d)",
 		[]clause{{words: "ALTER ATTRIBUTE", joins: "PERSONAL"}, {words: "TYPE", need: true}, {words: "ON ERROR NULL"}}, production[alterAttributeStmt](), nil},
 	"CREATE EVENT": {"CREATE EVENT name (property type, …) [ID property] [KEEP 400d] [WITH (display_name = 'text')]",
 		[]clause{{words: "CREATE EVENT"}, {words: "("}, {words: "ID"}, {words: "KEEP"}, {words: "WITH (", silent: true}}, production[createEventStmt](), nil},

@@ -335,7 +335,7 @@ func (p *parser) fullName() (ast.Expr, error) {
 		return nil, p.expected("an operator").
 			hint("events stand after DID or inside count(…), sum(…) and the like: DID %s[…]", first.Name)
 	}
-	return &ast.Name{Parts: append([]ast.Ident{first}, rest...)}, nil
+	return p.withAsOf(&ast.Name{Parts: append([]ast.Ident{first}, rest...)})
 }
 
 // function reads name "(" …, whatever the function is.

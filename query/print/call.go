@@ -15,6 +15,11 @@ func (p *printer) call(x *ast.Call) {
 	case x.Fn.Name == ast.InPostgreSQL && len(x.Args) > 0:
 		p.inPostgreSQL(x)
 		return
+	case isValueAsOf(x):
+		p.expr(x.Args[0], levelSum)
+		p.WriteString(" AS OF ")
+		p.afterAsOf(x.Args[1].(*ast.Name))
+		return
 	case x.Fn.Name == "array" && p.postgres:
 		p.WriteString("ARRAY[")
 		p.sums(x.Args)
@@ -66,6 +71,16 @@ func (p *printer) call(x *ast.Call) {
 		p.orderBy(x.Order)
 	}
 	p.WriteByte(')')
+}
+
+// afterAsOf writes a column, in quotes if it could be taken for the beginning of a fixed instant.
+func (p *printer) afterAsOf(column *ast.Name) {
+	if first := column.Parts[0].Name; ast.BeginsInstant(first) {
+		p.WriteString(lex.Quote(first, '"'))
+		p.suffix(column.Parts[1:])
+		return
+	}
+	p.dotted(column.Parts)
 }
 
 // withInstantsNamed spells some casts in an expression as TIMESTAMPTZ. A mere TIMESTAMP would not say in which direction a zone converts.

@@ -81,6 +81,7 @@ func (p *printer) expr(x ast.Expr, min level) {
 		p.param(x)
 	case *ast.Name:
 		p.fullName(x)
+		p.nameEnd = p.Len()
 	case *ast.Call:
 		p.call(x)
 	case *ast.Aggregate:

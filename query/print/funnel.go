@@ -13,7 +13,7 @@ func (p *printer) funnel(s *ast.Funnel) {
 		p.optional(" AMONG ", s.Among, levelOr)
 		p.group(&ast.Select{Group: s.Group, AsOf: s.AsOf})
 	}
-	p.optional(" AS OF ", s.AsOf, levelSum)
+	p.statementClock(s.AsOf)
 }
 
 func (p *printer) affinity(s *ast.Affinity) {
@@ -33,7 +33,7 @@ func (p *printer) affinity(s *ast.Affinity) {
 		p.optional(" AMONG ", s.Among, levelOr)
 		p.words(" LIMIT ", s.Limit.Text)
 	}
-	p.optional(" AS OF ", s.AsOf, levelSum)
+	p.statementClock(s.AsOf)
 }
 
 func (p *printer) createLookup(s *ast.CreateLookup) {

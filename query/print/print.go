@@ -59,6 +59,8 @@ func Name(n ast.Ident) string {
 type printer struct {
 	strings.Builder
 	quoted *ast.Name // is written in quotes; see guarded
+	// nameEnd is where the last name that is a value ends; see statementClock.
+	nameEnd int
 
 	postgres bool // the text will be read in that dialect, where names lose their capitals and types have other names
 

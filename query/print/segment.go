@@ -58,7 +58,7 @@ func (p *printer) explainContact(s *ast.ExplainContact) {
 	} else {
 		p.beforeAsOf(" WHERE ", s.Where, s.AsOf)
 	}
-	p.optional(" AS OF ", s.AsOf, levelSum)
+	p.statementClock(s.AsOf)
 }
 
 func (p *printer) createSegment(s *ast.CreateSegment) {
@@ -142,6 +142,28 @@ func (p *printer) order(s *ast.Select) {
 		p.beforeAsOf(before, o.X, last)
 		p.direction(o)
 	}
+}
+
+// statementClock writes the AS OF of a statement, if it has one. Between two names it would be read as attribute AS OF column.
+func (p *printer) statementClock(x ast.Expr) {
+	least := levelSum
+	first := firstName(x)
+	beginsWithColumn := isValueAsOf(x) || first != nil && !ast.BeginsInstant(first.Parts[0].Name)
+	if beginsWithColumn && p.nameEnd == p.Len() {
+		least = levelBrackets
+	}
+	p.optional(" AS OF ", x, least)
+}
+
+// isValueAsOf says whether an expression is written attribute AS OF column.
+func isValueAsOf(x ast.Expr) bool {
+	call := ast.CallOf(x, ast.ValueAsOf)
+	if call == nil || len(call.Args) != 2 {
+		return false
+	}
+	_, isName := call.Args[0].(*ast.Name)
+	column, isColumn := call.Args[1].(*ast.Name)
+	return isName && isColumn && ast.ClockFunction(column) == ""
 }
 
 // beforeAsOf writes a clause that the statement's AS OF may follow, which after a reference to a segment would

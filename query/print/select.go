@@ -32,7 +32,7 @@ func (p *printer) sel(s *ast.Select) {
 	if s.Offset != nil {
 		p.words(" OFFSET ", s.Offset.Text)
 	}
-	p.optional(" AS OF ", s.AsOf, levelSum)
+	p.statementClock(s.AsOf)
 }
 
 // rowsAndGroups writes a SELECT up to its ORDER BY.

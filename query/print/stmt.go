@@ -169,7 +169,7 @@ func (p *printer) optional(before string, x ast.Expr, min level) {
 func (p *printer) count(s *ast.Count) {
 	p.WriteString("COUNT")
 	p.beforeAsOf(" ", s.Where, s.AsOf)
-	p.optional(" AS OF ", s.AsOf, levelSum)
+	p.statementClock(s.AsOf)
 }
 
 // Items returns the canonical text of a select list.

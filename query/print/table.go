@@ -94,7 +94,7 @@ func (p *printer) several(s ast.Stmt) bool {
 	case *ast.Overlap:
 		p.WriteString("OVERLAP ")
 		list(p, s.Names, p.segmentName)
-		p.optional(" AS OF ", s.AsOf, levelSum)
+		p.statementClock(s.AsOf)
 	case *ast.Watch:
 		p.WriteString("WATCH SEGMENT ")
 		list(p, s.Segments(), p.segmentName)

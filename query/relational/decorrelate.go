@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/query/fastpath"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -392,7 +393,7 @@ func isUniqueIn(op Operator, x plan.Expr) bool {
 	id, isColumn := ColumnOf(x)
 	switch op := op.(type) {
 	case *TableScan:
-		return isColumn && id == op.Columns[0] && !op.Table.Refusals
+		return isColumn && id == op.Columns[0] && !op.Table.Refusals && !names.IsTransitions(op.Table)
 	case *Scan:
 		item := slices.Index(op.Columns, id)
 		if !isColumn || item < 0 || op.Query.Count {

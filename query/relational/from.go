@@ -145,7 +145,7 @@ func (p *planner) lookupOrList(found names.Relation) relation {
 		scan.Columns = append(scan.Columns, id)
 		r.fields = append(r.fields, field{name: c.Name, column: id})
 	}
-	if found.Kind == names.ChoicesRelation {
+	if found.IsComputed() {
 		return r
 	}
 	r.fields[0].keyOf = t.Name

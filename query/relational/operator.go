@@ -101,7 +101,7 @@ type Scan struct {
 	Inspected []plan.Item
 }
 
-// TableScan is the rows of a look-up, a list or names.ChoicesTable.
+// TableScan is the rows of a look-up, a list, names.ChoicesTable or names.TransitionsTable.
 type TableScan struct {
 	Table   *schema.Table
 	Columns []ColumnID // the key, then those of Table.Columns

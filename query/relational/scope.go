@@ -249,6 +249,9 @@ func (sc *scope) OrderedTotal(t plan.OrderedTotal) plan.Expr {
 // OfContact binds what asks for a contact's events or segments, as a column of the only table of the base, or else of the only
 // table of contacts.
 func (sc *scope) OfContact(x ast.Expr) (plan.Expr, error) {
+	if call := ast.CallOf(x, ast.ValueAsOf); call != nil && len(call.Args) == 2 {
+		return sc.valueAsOf(call)
+	}
 	tables := sc.tables
 	if len(tables) > 1 {
 		tables = slices.DeleteFunc(slices.Clone(tables), func(t *baseTable) bool { return t.scan.Query.From != 0 })

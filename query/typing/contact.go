@@ -10,7 +10,7 @@ import (
 func AsksContact(x ast.Expr) bool {
 	switch x := x.(type) {
 	case *ast.Call:
-		return x.Fn.Name == ast.WaterfallFn || Functions[x.Fn.Name].Takes == plan.ASalt
+		return x.Fn.Name == ast.WaterfallFn || x.Fn.Name == ast.ValueAsOf || Functions[x.Fn.Name].Takes == plan.ASalt
 	case *ast.Did, *ast.Nth, *ast.KnownFor, *ast.Sequence, *ast.LastOf, *ast.HasObject, *ast.InSegment, *ast.Reachable,
 		*ast.InTop, *ast.Ntile, *ast.Population, *ast.Same, *ast.Transition:
 		return true

@@ -224,7 +224,7 @@ func unlessSame(old, edited *schema.Schema) *schema.Schema {
 	return edited
 }
 
-// CreateAttribute returns the schema with the attribute.
+// CreateAttribute returns the schema with the attribute, as yet without a history.
 func CreateAttribute(s *ast.CreateAttribute, sch *schema.Schema) (*schema.Schema, error) {
 	t, err := typing.TypeOf(s.Type)
 	if err != nil {
@@ -332,6 +332,10 @@ func addProp(s *schema.Schema, ev *schema.EventType, n ast.Ident, t schema.Type)
 	if err := checkName(n.At, "a property", n.Name, reservedProps); err != nil {
 		return err
 	}
+	if ev.IsHistory() {
+		return diag.New(diag.Invalid, n.At, "%s is the history of an attribute, and has no property %s", phrase.Name(ev.Name), phrase.Name(n.Name)).
+			WithHint("its columns are contact, time, old and new")
+	}
 	if len(ev.Props) >= schema.MaxProps {
 		return diag.New(diag.Limit, n.At, "an event has at most %d properties", schema.MaxProps)
 	}
@@ -407,6 +411,9 @@ func AlterEvent(s *ast.AlterEvent, sch *schema.Schema) (*schema.Schema, error) {
 		return nil, noType(s.Name, s.Object, sch)
 	}
 	if err := kindOf(s.Name, ev, s.Object, "ALTER"); err != nil {
+		return nil, err
+	}
+	if err := notHistory(sch, ev, s.Name.At); err != nil && s.Keep == nil {
 		return nil, err
 	}
 	if s.ID != nil {
@@ -557,6 +564,9 @@ func Drop(s *ast.Drop, sch *schema.Schema) (*schema.Schema, error) {
 		if err := unused(s.Name, "attribute", "dropped", attributeUsers(sch, out.Attrs[i].ID)); err != nil {
 			return nil, err
 		}
+		if err := dropHistory(out, &out.Attrs[i], s.Name); err != nil {
+			return nil, err
+		}
 		out.ReleaseName(out.Attrs[i])
 		out.Attrs = slices.Delete(out.Attrs, i, i+1)
 		return out, nil
@@ -566,7 +576,7 @@ func Drop(s *ast.Drop, sch *schema.Schema) (*schema.Schema, error) {
 	if i < 0 {
 		return nil, noType(s.Name, object, sch)
 	}
-	if err := kindOf(s.Name, &out.Events[i], object, "DROP"); err != nil {
+	if err := cmp.Or(kindOf(s.Name, &out.Events[i], object, "DROP"), notHistory(sch, &out.Events[i], s.Name.At)); err != nil {
 		return nil, err
 	}
 	if err := unused(s.Name, eventWord(&out.Events[i]), "dropped", eventUsers(sch, &out.Events[i])); err != nil {
@@ -604,7 +614,7 @@ func renameAttributeOrEvent(s *ast.Rename, sch *schema.Schema) (*schema.Schema, 
 		out.ReleaseName(out.Attrs[i])
 		out.Attrs[i].Name = s.To.Name
 		out.TakeName(&out.Attrs[i])
-		return edited(out, checkName(s.To.At, "an attribute", s.To.Name, reservedAttributes))
+		return edited(out, cmp.Or(checkName(s.To.At, "an attribute", s.To.Name, reservedAttributes), renameHistory(out, out.Attrs[i], s.To.At)))
 	}
 	return renameEvent(s, out, sch)
 }
@@ -615,7 +625,7 @@ func renameEvent(s *ast.Rename, out, sch *schema.Schema) (*schema.Schema, error)
 	if i < 0 {
 		return nil, noType(s.Name, object, sch)
 	}
-	if err := kindOf(s.Name, &out.Events[i], object, "RENAME"); err != nil {
+	if err := cmp.Or(kindOf(s.Name, &out.Events[i], object, "RENAME"), notHistory(sch, &out.Events[i], s.Name.At)); err != nil {
 		return nil, err
 	}
 	if j := eventAt(out, s.To.Name); j >= 0 {

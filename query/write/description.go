@@ -41,7 +41,10 @@ func AlterOptions(s *ast.AlterOptions, sch *schema.Schema, opt bind.Options) (*s
 		if i < 0 {
 			return nil, noAttribute(s.Name, sch)
 		}
-		return edited(out, describeAttribute(&out.Attrs[i], s.Options))
+		if err := describeAttribute(&out.Attrs[i], s.Options); err != nil {
+			return nil, err
+		}
+		return withHistory(out, s.Name, s.Options, opt)
 	}
 	object := s.Kind == ast.KindObject
 	ev, ok := out.Event(s.Name.Name)
@@ -50,6 +53,9 @@ func AlterOptions(s *ast.AlterOptions, sch *schema.Schema, opt bind.Options) (*s
 	}
 	if err := kindOf(s.Name, ev, object, "ALTER"); err != nil {
 		return nil, err
+	}
+	if ev.IsHistory() && slices.ContainsFunc(s.Options, func(o ast.Option) bool { return declaresMeaning(o) || o.Key.Name == ast.OptionInferred }) {
+		return nil, diag.New(diag.Invalid, s.Name.At, "the events of a history are passive, have no role, and have the type of their attribute").WithHint("leave the option out")
 	}
 	if s.Property == nil {
 		return edited(out, describeEvent(ev, s.Options))
@@ -153,7 +159,7 @@ func describeAttribute(a *schema.Attribute, options []ast.Option) error {
 	case a.Type.Kind == schema.KindKey:
 		fixedBecause = keysDoNotWiden
 	}
-	return setFieldOptions(&a.DisplayName, &a.Inferred, fixedBecause, options)
+	return setFieldOptions(&a.DisplayName, &a.Inferred, fixedBecause, slices.DeleteFunc(slices.Clone(options), isHistoryOption))
 }
 
 const keysDoNotWiden = "a KEY keeps only hashes, which fit no other type"
@@ -186,6 +192,9 @@ func setFieldOptions(displayName *string, inferred *bool, fixedBecause string, o
 			}
 			*displayName = o.Value
 			continue
+		}
+		if isHistoryOption(o) {
+			return diag.New(diag.Invalid, o.At, "only a stored attribute can have a history").WithHint("leave the option out")
 		}
 		on, err := strconv.ParseBool(o.Value)
 		if err != nil {

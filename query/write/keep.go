@@ -24,6 +24,9 @@ func ChangeKeep(s *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (*schem
 	case after.Keep == before.Keep:
 		return sch, nil
 	case before.Keep != 0 && after.Keep > before.Keep:
+		if after.IsHistory() {
+			after.History.ForgetBefore(opt.Clock - before.Keep.Milliseconds())
+		}
 		return out, nil
 	}
 	if channel := channelOfEvents(sch, before); channel != nil {
@@ -44,7 +47,11 @@ func ChangeKeep(s *ast.AlterEvent, sch *schema.Schema, opt bind.Options) (*schem
 
 // channelOfEvents returns a channel that reads the events of a type, directly or through other definitions, or nil.
 func channelOfEvents(sch *schema.Schema, ev *schema.EventType) *schema.Segment {
-	for _, direct := range slices.Concat(eventUsers(sch, ev), users(sch, readsAnyEvent)) {
+	readers := eventUsers(sch, ev)
+	if !ev.IsHistory() {
+		readers = append(readers, users(sch, readsAnyEvent)...)
+	}
+	for _, direct := range readers {
 		for _, user := range append(allUsers(sch, direct.ID), direct) {
 			if user.IsChannel() {
 				return user

@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
@@ -61,7 +62,7 @@ func renameProperty(s *ast.Rename, out *schema.Schema) error {
 	if !ok {
 		return noType(s.Name, object, out)
 	}
-	if err := kindOf(s.Name, ev, object, "ALTER"); err != nil {
+	if err := cmp.Or(kindOf(s.Name, ev, object, "ALTER"), notHistory(out, ev, s.Name.At)); err != nil {
 		return err
 	}
 	from, to := s.Column.Name, s.To.Name

@@ -41,6 +41,9 @@ func RetypeProperty(s *ast.AlterEvent, sch *schema.Schema) (*schema.Schema, erro
 	if err := kindOf(s.Name, ev, s.Object, "ALTER"); err != nil {
 		return nil, err
 	}
+	if err := notHistory(sch, ev, s.Name.At); err != nil {
+		return nil, err
+	}
 	n := s.Retype.Name
 	i := slices.IndexFunc(ev.Props, func(p schema.Property) bool { return p.Name == n.Name })
 	switch {
@@ -102,7 +105,7 @@ func converted(sch *schema.Schema, c schema.Conversion) *schema.Schema {
 func usersOf(sch *schema.Schema, c schema.Conversion) []*schema.Segment {
 	direct := propertyUsers(sch, schema.PropID(c.From))
 	if c.Event == 0 {
-		direct = attributeUsers(sch, schema.AttrID(c.From))
+		direct = append(attributeUsers(sch, schema.AttrID(c.From)), historyUsers(sch, schema.AttrID(c.From))...)
 	}
 	return withUsersOfValues(sch, direct)
 }

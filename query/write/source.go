@@ -1,6 +1,7 @@
 package write
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/musterdb/muster/query/ast"
@@ -74,8 +75,8 @@ func checkSourceTarget(s *ast.CreateSource, sch *schema.Schema) error {
 			return diag.New(diag.Invalid, param.Span(), "the list of a source is stored, so it has no parameters").WithHint("write the value itself")
 		}
 	}
-	if _, exists := sch.Event(s.Into.Name); exists || s.Into.Name == bind.ContactsTable {
-		return twice(s.Map)
+	if ev, exists := sch.Event(s.Into.Name); exists || s.Into.Name == bind.ContactsTable {
+		return cmp.Or(CheckNotHistory(ev, s.Into.At), twice(s.Map))
 	}
 	if _, isLookup := sch.Table(s.Into.Name, false); isLookup {
 		return diag.New(diag.Invalid, s.Into.At, "%s is a look-up, and a source writes contacts, events or objects", phrase.Name(s.Into.Name)).

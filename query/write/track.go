@@ -73,7 +73,7 @@ func (b *binder) trackedEvent(out *TrackPlan, n ast.Ident) error {
 			return diag.New(diag.Invalid, n.At, "%s is a type of objects, which do not happen", phrase.Name(n.Name)).
 				WithHint("write UPSERT OBJECT %s 'id' FOR …", phrase.Name(n.Name))
 		}
-		return nil
+		return CheckNotHistory(ev, n.At)
 	}
 	if b.sch.Options.Mode == schema.Strict {
 		e := names.UnknownEvent(b.sch, n)

@@ -69,6 +69,31 @@ func NewColumn(id uint32, t schema.Type) *Column {
 	return c
 }
 
+// Reserve makes room for so many calls of AppendValue.
+func (c *Column) Reserve(rows int) {
+	c.Ops = slices.Grow(c.Ops, rows)
+	switch c.Type.Kind {
+	case schema.KindFloat:
+		c.Floats = slices.Grow(c.Floats, rows)
+	case schema.KindText:
+		c.Texts.Off = slices.Grow(c.Texts.Off, rows+1)
+	case schema.KindSet:
+		c.SetOff = slices.Grow(c.SetOff, rows)
+	default:
+		c.Ints = slices.Grow(c.Ints, rows)
+	}
+}
+
+// AppendValue adds a row that stores a value, which may be null, to a column that NewColumn has made.
+func (c *Column) AppendValue(v schema.Value) {
+	op := OpSet
+	if v.Null() {
+		op = OpNull
+	}
+	c.Ops = append(c.Ops, op)
+	appendCell(c, v)
+}
+
 // fill adds skipped cells up to n rows.
 func fill(c *Column, n int) {
 	for len(c.Ops) < n {

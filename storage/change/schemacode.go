@@ -61,14 +61,56 @@ func (e *encoder) schema(s *schema.Schema) {
 	e.uint(uint64(s.NextProp))
 	e.uint(uint64(len(s.Attrs)))
 	for _, a := range s.Attrs {
-		e.uint(uint64(a.ID))
-		e.string(a.Name)
-		e.typ(a.Type)
-		e.bool(a.Personal)
+		e.attribute(a)
 	}
 	e.uint(uint64(len(s.Events)))
 	for i := range s.Events {
 		e.event(&s.Events[i])
+	}
+}
+
+// The flags of an attribute. historyFlag, since format 19, says that the id of an event type follows.
+const (
+	personalFlag = 1
+	historyFlag  = 2
+)
+
+func (e *encoder) attribute(a schema.Attribute) {
+	e.uint(uint64(a.ID))
+	e.string(a.Name)
+	e.typ(a.Type)
+	var flags byte
+	if a.Personal {
+		flags = personalFlag
+	}
+	if a.History == 0 {
+		e.byte(flags)
+		return
+	}
+	e.byte(flags | historyFlag)
+	e.uint(uint64(a.History))
+}
+
+func (d *decoder) attribute() schema.Attribute {
+	a := schema.Attribute{ID: schema.AttrID(d.uint32()), Name: d.string(schema.MaxNameBytes), Type: d.typ()}
+	flags := d.byteBelow(2*historyFlag, "flag")
+	a.Personal = flags&personalFlag != 0
+	if flags&historyFlag != 0 {
+		a.History = schema.EventID(d.uint32())
+		if a.History == 0 {
+			d.fail("the history of attribute %d has no event type", a.ID)
+		}
+	}
+	return a
+}
+
+// checkHistories refuses a history that could not take the old and the new values of its attribute.
+func (d *decoder) checkHistories(s *schema.Schema) {
+	for _, a := range s.Attrs {
+		ev, exists := s.HistoryOf(a)
+		if a.History != 0 && d.err == nil && (!exists || len(ev.Props) != 2 || ev.Props[0].Type != a.Type || ev.Props[1].Type != a.Type) {
+			d.fail("event type %d is no history of attribute %d", a.History, a.ID)
+		}
 	}
 }
 
@@ -203,11 +245,12 @@ func (d *decoder) schema() *schema.Schema {
 	s.NextEvent = schema.EventID(d.uint32())
 	s.NextProp = schema.PropID(d.uint32())
 	for n := d.count(schema.MaxAttributes, "attributes"); n > 0 && d.err == nil; n-- {
-		s.Attrs = append(s.Attrs, schema.Attribute{ID: schema.AttrID(d.uint32()), Name: d.string(schema.MaxNameBytes), Type: d.typ(), Personal: d.bool()})
+		s.Attrs = append(s.Attrs, d.attribute())
 	}
 	for n := d.count(schema.MaxEventTypes, "event types"); n > 0 && d.err == nil; n-- {
 		s.Events = append(s.Events, d.event())
 	}
+	d.checkHistories(s)
 	return s
 }
 

@@ -78,6 +78,9 @@ func (s *Schema) Convert(c Conversion) {
 	if n := len(s.Conversions) - MaxConversions; n > 0 {
 		s.Conversions = slices.Delete(s.Conversions, 0, n)
 	}
+	if c.Event == 0 {
+		s.convertHistory(c)
+	}
 }
 
 // Converting says whether a change of type is under way.

@@ -57,6 +57,7 @@ func hashEvent(h *maphash.Hash, e EventType) {
 	maphash.WriteComparable(h, e.TimeForm)
 	maphash.WriteComparable(h, e.DisplayName)
 	maphash.WriteComparable(h, e.Meaning)
+	maphash.WriteComparable(h, e.History)
 }
 
 // listPool knows one list for each hash and length, for as long as somebody holds that list.

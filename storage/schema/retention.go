@@ -8,6 +8,9 @@ func (s *Schema) LengthenRetention(other *Schema) (changed bool) {
 		if kept, exists := other.EventByID(ev.ID); exists && ev.Keep != 0 && kept.Keep > ev.Keep {
 			ev.Keep = kept.Keep
 			changed = true
+			if ev.IsHistory() {
+				ev.History.ForgetBefore(kept.History.Known)
+			}
 		}
 	}
 	return changed

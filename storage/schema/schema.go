@@ -144,6 +144,8 @@ type Attribute struct {
 	// Published says that an administrator has declared it NOT PERSONAL, so that it may be computed from attributes that are.
 	Published bool `json:",omitempty"`
 	Form      Form `json:",omitzero"`
+	// History is the event type that records the changes of its values, or 0; see history.go.
+	History EventID `json:",omitempty"`
 	// DisplayName is what people are shown in place of Name. Statements do not know it, and shards are not told.
 	DisplayName string `json:",omitempty"`
 }
@@ -186,6 +188,8 @@ type EventType struct {
 	Copy CopyDefaults `json:",omitzero"`
 	// Meaning is for reports. Shards are not told.
 	Meaning Meaning `json:",omitzero"`
+	// History is zero unless the type is the history of an attribute.
+	History HistoryReach `json:",omitzero"`
 }
 
 // RepeatRule says what a type without a declared ID does with a row whose event_id its contact already holds.

@@ -92,12 +92,14 @@ func (s *Schema) PersonalDefinitions() map[SegmentID]bool {
 	}
 	found := map[SegmentID]bool{}
 	personalAttr := func(id AttrID) bool { return attrs[id] }
+	props := s.PersonalProperties()
+	personalProp := func(id PropID) bool { return slices.Contains(props, id) }
 	personalDefinition := func(id SegmentID) bool { return found[id] }
 	// One pass is not enough, since a definition that was replaced may use later ones.
 	for grown := len(attrs) > 0; grown; {
 		grown = false
 		for d := range s.Definitions() {
-			if !found[d.ID] && (slices.ContainsFunc(d.Attrs, personalAttr) || slices.ContainsFunc(d.Uses, personalDefinition)) {
+			if !found[d.ID] && (slices.ContainsFunc(d.Attrs, personalAttr) || slices.ContainsFunc(d.Props, personalProp) || slices.ContainsFunc(d.Uses, personalDefinition)) {
 				found[d.ID] = true
 				grown = true
 			}

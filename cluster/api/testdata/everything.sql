@@ -23,6 +23,8 @@ CREATE OBJECT pet (species TEXT, born DATE) WITH (display_name = 'Pet');
 CREATE EVENT sent (message TEXT, "add" INT, "with" INT, "drop" INT, id TEXT) ID event_id KEEP 36h;
 CREATE EVENT "order placed" (n INT);
 CREATE EVENT "mail.out";
+ALTER ATTRIBUTE "address.city" WITH (history = 400d);
+ALTER EVENT "address.city_changed" WITH (display_name = 'Moved');
 CREATE EVENT credit (no INT, run TEXT, "sold in" TEXT) WITH (rows = 'repeat', key = (no, time), batch_labels = (run), sources = ("sold in"));
 CREATE OBJECT "thing";
 ALTER EVENT "order placed" ID n;

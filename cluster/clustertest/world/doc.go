@@ -1,4 +1,4 @@
-// Package world simulates a shop's people, providers and operators around a Muster, and judges it by seven laws.
+// Package world simulates a shop's people, providers and operators around a Muster, and judges it by eight laws.
 //
 // The world knows what really happened: who refused, who bought, and what Muster has acknowledged. It imports no package of
 // Muster and repeats none of its rules, so a rule of the manual can break a law. It reaches Muster as a customer does, through

@@ -65,3 +65,28 @@ func TestEveryLawCanFail(t *testing.T) {
 		})
 	}
 }
+
+// withoutHistories is a Muster that overlooks the option history.
+type withoutHistories struct{ *virtual }
+
+func (w withoutHistories) Client() *http.Client { return &http.Client{Transport: w} }
+
+func (w withoutHistories) RoundTrip(r *http.Request) (*http.Response, error) {
+	copied, _ := r.GetBody()
+	body, _ := io.ReadAll(copied)
+	const option = " WITH (history = 30d)"
+	r = r.Clone(r.Context())
+	r.Body = io.NopCloser(strings.NewReader(strings.ReplaceAll(string(body), option, strings.Repeat(" ", len(option)))))
+	return w.client.Transport.RoundTrip(r)
+}
+
+func TestLawOfThePastFailsWithoutHistories(t *testing.T) {
+	testseed.SkipIfQuick(t)
+	h := scripted(testseed.Draw(t), "sign-up move move move")
+	fixture.InVirtualTime(t, func(t *testing.T) {
+		outcome := Run(t, withoutHistories{newVirtual(t, 1)}, h)
+		if !slices.ContainsFunc(outcome.Violations, func(v Violation) bool { return v.Symptom == wrongPast.name }) {
+			t.Errorf("the failures are %q, after\n%s", outcome.Violations, strings.Join(outcome.Transcript, "\n"))
+		}
+	})
+}

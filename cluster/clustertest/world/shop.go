@@ -9,9 +9,9 @@ import (
 
 const shopBase = "shop"
 
-const shopSchema = `CREATE ATTRIBUTE email TEXT
-CREATE ATTRIBUTE news BOOL
-CREATE ATTRIBUTE level INT
+const shopSchema = `CREATE ATTRIBUTE email TEXT WITH (history = 30d)
+CREATE ATTRIBUTE news BOOL WITH (history = 30d)
+CREATE ATTRIBUTE level INT WITH (history = 30d)
 CREATE OBJECT card (points INT)
 CREATE EVENT order_completed (order_id TEXT, total INT) ID order_id
 CREATE EVENT goodbye (channel TEXT) ID event_id WITH (role = unsubscribed)

@@ -16,7 +16,8 @@ const (
 	lawOfOrders
 	lawOfReports
 	lawOfRestores
-	laws = lawOfRestores
+	lawOfPast
+	laws = lawOfPast
 )
 
 // symptom is one way to break a law.
@@ -44,6 +45,7 @@ var (
 	wrongReport      = symptom{lawOfReports, "wrong-report"}
 	countedTwice     = symptom{lawOfReports, "counted-twice"}
 	maskLifted       = symptom{lawOfRestores, "mask-lifted"}
+	wrongPast        = symptom{lawOfPast, "wrong-past"}
 	requestFailed    = symptom{0, "request-failed"}
 	neverAtRest      = symptom{0, "never-at-rest"}
 )

@@ -34,6 +34,7 @@ type world struct {
 	wrongFiles []*wrongFile
 	orders     []*order
 	opens      []*opening
+	censuses   []*census
 
 	lastID               int
 	delayed, posted      []*message
@@ -277,6 +278,12 @@ func (w *world) startAudits() (stop func()) {
 			w.noteEndsOfCampaigns()
 		}
 	})
+	w.spawn(&auditor, func() {
+		for !stopped {
+			w.sleep(time.Second)
+			w.takeCensus()
+		}
+	})
 	return func() {
 		stopped = true
 		w.outside(auditor.Wait)
@@ -297,4 +304,5 @@ func (w *world) judge() {
 	w.judgeMerges()
 	w.judgeOrders()
 	w.judgeReports()
+	w.judgePast()
 }

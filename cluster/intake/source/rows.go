@@ -224,6 +224,9 @@ func (p *rowPlanner) evolveSchema(ctx context.Context, t *table) error {
 		case isEvent && ev.Object:
 			p.refused[own] = phrase.Name(t.target) + " is a type of objects, not of events"
 			return nil
+		case isEvent && ev.IsHistory():
+			p.refused[own] = phrase.Name(t.target) + " is the history of an attribute, which no source writes"
+			return nil
 		case !isEvent && isAttribute:
 			p.refused[own] = fmt.Sprintf("%[1]s is an attribute, and an event type of that name would change what count(%[1]s) means; "+
 				"CREATE EVENT %[1]s ID event_id makes it all the same", phrase.Name(t.target))
@@ -383,7 +386,7 @@ func lookUp(sch *schema.Schema, target, name string) (id uint32, t schema.Type, 
 // parts converts a table into parts of a change. If its event type could not be created, it parks all its messages.
 func (p *rowPlanner) parts(t *table) (parts []change.Part) {
 	ev, isEvent := p.sch.Event(t.target)
-	if t.target != bind.ContactsTable && (!isEvent || ev.Object) {
+	if t.target != bind.ContactsTable && (!isEvent || ev.Object || ev.IsHistory()) {
 		reason := p.whyMissing(catalog.NameIn(t.target, ""))
 		for _, r := range t.rows {
 			p.parkMessage(r, func() string { return "an event is left out: " + reason })

@@ -46,6 +46,10 @@ func (e DroppedError) Unwrap() error { return e.error }
 
 // Dropped returns the DroppedError of a query, with the window that would work.
 func Dropped(x *plan.History, seg *schema.Segment, completeSince, now int64) error {
+	if x.Fn == plan.Stayed && x.From > x.To { // it asks who was a member at one instant
+		return DroppedError{diag.New(diag.Limit, diag.Span{}, "AS OF reaches back further than the history of %s is kept, which is since %s", phrase.Name(seg.Name), instant(completeSince)).
+			WithHint("ask for a later time, or write the segment's condition out; a segment keeps as many transitions as its share of --transitions has room for")}
+	}
 	word := [...]string{plan.Entered: "ENTERED", plan.Left: "LEFT", plan.Stayed: "FOR"}[x.Fn]
 	works := longest("WITHIN", now-completeSince)
 	if x.Fn == plan.Stayed {

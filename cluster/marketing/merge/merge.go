@@ -34,6 +34,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 
 	"github.com/zeebo/xxh3"
 
@@ -260,6 +261,11 @@ func (m *merger) read(ctx context.Context, id string, events int) (eval.Contact,
 	if c.SchemaVersion > m.sch.Version {
 		return c, exists, errStale
 	}
+	// The past of the source's attributes is not that of the target's, whose own history records what the merge gives it.
+	c.Events = slices.DeleteFunc(c.Events, func(e eval.ContactEvent) bool {
+		typ, isKnown := m.sch.EventByID(e.Event)
+		return isKnown && typ.IsHistory()
+	})
 	return c, exists, staleIfConflict(err)
 }
 

@@ -212,11 +212,11 @@ func (f *finder) rows(name ast.Ident, alias *ast.Ident, joined *ast.Source, wher
 
 func (f *finder) table(name ast.Ident, alias *ast.Ident) table {
 	t := table{name: name.Name}
-	switch _, hasContacts := f.sch.Event(name.Name); {
+	switch r, _ := names.FindRelation(f.sch, name.Name); {
 	case slices.Contains(f.hidden, name.Name):
 	case name.Name == bind.ContactsTable:
 		t.column = "id"
-	case hasContacts, names.IsChoices(f.sch, name.Name):
+	case r.Event != nil, r.IsComputed():
 		t.column = "contact"
 	}
 	if alias != nil {

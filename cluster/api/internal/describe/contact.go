@@ -87,7 +87,7 @@ func (x *Statement) showContact(ctx context.Context, stmt *ast.ShowContact) erro
 	}
 	rows = append(rows, objectRows(sch, &c, limit)...)
 	rows = append(rows, choices...)
-	rows = append(rows, withTransitions(sch, eventRows(sch, &c), &recorded)...)
+	rows = append(rows, withTransitions(sch, eventRows(sch, &c, x.Policy(sch).Mask), &recorded)...)
 	if c.More > 0 {
 		rows = append(rows, []any{nil, "more", nil, fmt.Sprintf("%s; LIMIT %d shows all", phrase.Counted(uint64(c.More), "older event"), c.More+len(c.Events))})
 	}
@@ -194,10 +194,13 @@ func objectRows(sch *schema.Schema, c *eval.Contact, limit int) [][]any {
 	return rows
 }
 
-func eventRows(sch *schema.Schema, c *eval.Contact) [][]any {
+func eventRows(sch *schema.Schema, c *eval.Contact, mask *policy.Mask) [][]any {
 	var rows [][]any
 	for _, e := range c.Events {
 		ev, _ := sch.EventByID(e.Event)
+		if mask.CheckHistory(ev.Name) != nil {
+			e.Props = nil
+		}
 		rows = append(rows, []any{arrow.Timestamp(e.Time), "event", ev.Name, propsText(e.Props)})
 	}
 	return rows

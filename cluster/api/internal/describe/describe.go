@@ -201,9 +201,8 @@ func whole(n ast.Name) ast.Ident { return ast.Ident{Name: ast.Dotted(n.Parts), A
 // overview shows a row of statistics for each column of a table.
 func (x *Statement) overview(ctx context.Context, p *profiler, what string, cols []*profiled) error {
 	masked := func(c *profiled) bool {
-		a, ok := c.x.(*plan.Attr)
 		mask := x.Policy(p.sch).Mask
-		return ok && mask.Attribute(a.ID) || mask.Segment(c.value)
+		return mask.Column(c.x) || mask.Segment(c.value)
 	}
 	// A masked column is listed with its type, and is not read.
 	if err := p.profileAll(ctx, slices.DeleteFunc(slices.Clone(cols), masked)); err != nil {

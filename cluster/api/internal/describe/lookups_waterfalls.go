@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -18,7 +19,7 @@ import (
 const keysShown = 20
 
 func tableKind(t *schema.Table) string {
-	if t.Refusals {
+	if t.Refusals || names.IsTransitions(t) {
 		return "table"
 	}
 	if t.List() {

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -84,6 +85,7 @@ func (x *Statement) showAttributes(sch *schema.Schema) error {
 	var rows [][]any
 	var displayNames []string
 	p := x.Policy(sch)
+	hasHistories := sch.HasHistories()
 	for _, a := range slices.Concat(schema.SystemAttributes(), sch.Attrs, bind.ValueAttributes(sch)) {
 		var expression any
 		if v, computed := sch.Value(a.Name); computed {
@@ -93,10 +95,20 @@ func (x *Statement) showAttributes(sch *schema.Schema) error {
 		if a.Personal {
 			personal = "yes"
 		}
-		rows = append(rows, []any{a.Name, a.Type.String(), personal, expression})
+		row := []any{a.Name, a.Type.String(), personal, expression}
+		if history, exists := sch.HistoryOf(a); exists {
+			row = append(row, calendar.FormatDuration(history.Keep.Milliseconds()), arrow.Timestamp(history.History.Recorded))
+		} else if hasHistories {
+			row = append(row, nil, nil)
+		}
+		rows = append(rows, row)
 		displayNames = append(displayNames, a.DisplayName)
 	}
-	return x.namedTable([]column{{"attribute", textColumn}, {"type", textColumn}, {"personal", textColumn}, {"expression", textColumn}}, rows, displayNames)
+	columns := []column{{"attribute", textColumn}, {"type", textColumn}, {"personal", textColumn}, {"expression", textColumn}}
+	if hasHistories {
+		columns = append(columns, column{"history", textColumn}, column{"recorded_since", timeColumn})
+	}
+	return x.namedTable(columns, rows, displayNames)
 }
 
 // showEvents lists the event types or the types of objects.

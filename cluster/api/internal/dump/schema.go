@@ -96,9 +96,13 @@ func (s *script) eventTypes() {
 			with.add(ast.OptionSources, list(ev.Copy.Sources, name))
 		}
 		with.addMeaning(ev.Meaning)
-		s.statement("CREATE ", kind.String(), " ", name(ev.Name), when(len(declared) > 0, " "+properties),
-			when(ev.HasID && !ev.Object, " ID "+name(cmp.Or(idProperty.Name, "event_id"))),
-			when(ev.Keep != 0, " KEEP "+calendar.FormatDuration(ev.Keep.Milliseconds())), with.clause())
+		if ev.IsHistory() {
+			s.history(ev, with)
+		} else {
+			s.statement("CREATE ", kind.String(), " ", name(ev.Name), when(len(declared) > 0, " "+properties),
+				when(ev.HasID && !ev.Object, " ID "+name(cmp.Or(idProperty.Name, "event_id"))),
+				when(ev.Keep != 0, " KEEP "+calendar.FormatDuration(ev.Keep.Milliseconds())), with.clause())
+		}
 		if !ev.HasID && ev.Repeats == schema.RepeatsKept {
 			s.statement("ALTER EVENT ", name(ev.Name), " DROP ID event_id")
 		}
@@ -108,6 +112,17 @@ func (s *script) eventTypes() {
 				s.statement(print.Stmt(altered), with.clause())
 			}
 		}
+	}
+}
+
+// history writes the statement that makes the event type of a history, and gives that its options.
+func (s *script) history(ev *schema.EventType, ofEvent options) {
+	a, _ := s.Schema.AttrOfHistory(ev.ID)
+	var with options
+	with.add(ast.OptionHistory, calendar.FormatDuration(ev.Keep.Milliseconds()))
+	s.statement("ALTER ATTRIBUTE ", name(a.Name), with.clause())
+	if len(ofEvent) > 0 {
+		s.statement("ALTER EVENT ", name(ev.Name), ofEvent.clause())
 	}
 }
 

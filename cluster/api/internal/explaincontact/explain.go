@@ -60,7 +60,7 @@ func Explain(ctx context.Context, from Contacts, binder Binder, sch *schema.Sche
 	if err != nil || !ok {
 		return nil, ok, err
 	}
-	root := (&treeBuilder{sch: sch, opt: opt}).build(cond, 0)
+	root := (&treeBuilder{sch: sch, opt: opt, clock: a.clock}).build(cond, 0)
 	leaves := root.leaves()
 	// The present comes first: the search for flips compares with it.
 	if err := a.truths(ctx, leaves, a.clock); err != nil {

@@ -1,6 +1,8 @@
 package explaincontact
 
 import (
+	"slices"
+
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
@@ -46,6 +48,7 @@ const (
 type treeBuilder struct {
 	sch   *schema.Schema
 	opt   bind.Options
+	clock int64 // ms: the instant for which the condition is explained
 	nodes int
 	path  []schema.SegmentID // the segments that are being expanded, against cycles
 }
@@ -115,6 +118,9 @@ func (g *treeBuilder) expandSegment(n *node, x *ast.InSegment, depth int) {
 	if !ok || seg.Static() || seg.Waterfall() {
 		return
 	}
+	if seg.Live() && seg.LiveSince <= g.clock && g.clock < g.opt.Clock { // its transitions decide
+		return
+	}
 	for _, id := range g.path {
 		if id == seg.ID {
 			return
@@ -122,13 +128,23 @@ func (g *treeBuilder) expandSegment(n *node, x *ast.InSegment, depth int) {
 	}
 	cond, err := parse.Condition(seg.Text)
 	// The leaves are evaluated as a query, where times have their present meaning.
-	if err != nil || bind.HasOlderTimes(seg, g.sch) {
+	if err != nil || bind.HasOlderTimes(seg, g.sch) || g.wouldReadPast(cond) {
 		return
 	}
 	g.path = append(g.path, seg.ID)
 	n.kind = segment
 	n.parts = []*node{g.build(cond, depth+1)}
 	g.path = g.path[:len(g.path)-1]
+}
+
+// wouldReadPast says whether a stored condition has an AS OF that could mean something else in a query (bind.Options.ReadsPast).
+func (g *treeBuilder) wouldReadPast(cond ast.Expr) (hasAsOf bool) {
+	ast.Walk(cond, func(x ast.Expr) bool {
+		reference, ok := x.(*ast.InSegment)
+		hasAsOf = hasAsOf || ok && reference.AsOf != nil
+		return !hasAsOf
+	})
+	return hasAsOf && (g.sch.HasHistories() || slices.ContainsFunc(g.sch.Segments, func(seg schema.Segment) bool { return seg.Live() }))
 }
 
 // leaves returns the leaves, from left to right.

@@ -81,6 +81,9 @@ func Plan(ctx context.Context, c Change) (*Result, error) {
 	p.before, p.after = p.sideOf(c.Before.Schema), p.sideOf(after)
 	if c.Renaming == nil {
 		p.Renaming = &Renaming{}
+	} else if a, _ := c.Before.Schema.Attr(c.Renaming.From); c.Renaming.Kind == ast.KindAttribute && a.History != 0 {
+		p.Renaming = new(*c.Renaming)
+		p.Renaming.hasHistory = true
 	}
 	for i := range after.Tables {
 		if t := &after.Tables[i]; !reflect.DeepEqual(t, &c.Before.Schema.Tables[i]) {
@@ -220,6 +223,8 @@ type Renaming struct {
 	// Table is the event type or the look-up that Kind is about, if From is one of its columns.
 	Table    string
 	From, To string
+
+	hasHistory bool // it is an attribute, and the event type of its history is renamed with it
 }
 
 // RenamingOf returns what a statement renames.
@@ -242,7 +247,18 @@ func (r *Renaming) name(kind ast.ObjectKind, name string) string {
 	if r.Kind == kind && r.Table == "" && r.From == name {
 		return r.To
 	}
+	if r.hasHistory && kind == ast.KindEvent && name == schema.HistoryName(r.From) {
+		return schema.HistoryName(r.To)
+	}
 	return name
+}
+
+// replacement returns the new name for one that is written in a text, if that may be renamed.
+func (r *Renaming) replacement(name string) (_ string, mayBeRenamed bool) {
+	if r.hasHistory && name == schema.HistoryName(r.From) {
+		return schema.HistoryName(r.To), true
+	}
+	return r.To, name == r.From
 }
 
 func (r *Renaming) attribute(name string) string { return r.name(ast.KindAttribute, name) }

@@ -18,7 +18,7 @@ import (
 // renamed returns a text that has the same plan after the change.
 func (e *editor) renamed(f form, text string) (string, error) {
 	was, err := e.bind(e.before, f, text)
-	s := &search{editor: e, was: was, form: f, tried: map[string]bool{}}
+	s := &search{editor: e, was: was, form: f, newNames: map[ast.Span]string{}, tried: map[string]bool{}}
 	s.form.event = e.Renaming.event(f.event)
 	s.findOccurrences()
 	switch {
@@ -52,6 +52,7 @@ type search struct {
 	was         bound
 	form        form // after the change
 	occurrences []ast.Span
+	newNames    map[ast.Span]string // of the occurrences
 	columns     []column
 	want        string
 
@@ -62,8 +63,7 @@ type search struct {
 }
 
 func (s *search) findOccurrences() {
-	from := s.Renaming.From
-	if s.was.tree == nil || from == "" {
+	if s.was.tree == nil || s.Renaming.From == "" {
 		return
 	}
 	// A name with points may be written in several parts.
@@ -71,7 +71,8 @@ func (s *search) findOccurrences() {
 		for first := range parts {
 			for last := first; last < len(parts); last++ {
 				at := parts[first].At.To(parts[last].At)
-				if ast.Dotted(parts[first:last+1]) == from && s.was.isInText(at) {
+				if to, matches := s.Renaming.replacement(ast.Dotted(parts[first : last+1])); matches && s.was.isInText(at) {
+					s.newNames[at] = to
 					s.occurrences = append(s.occurrences, at)
 				}
 			}
@@ -173,7 +174,7 @@ func (s *search) try(choice []byte) (isRight bool, at []ast.Span, _ error) {
 		}
 		length := old.End - old.Start
 		if choice[i] == 1 {
-			length = len(spelled(s.Renaming.To, s.was.dialect))
+			length = len(spelled(s.newNames[old], s.was.dialect))
 		}
 		at = append(at, ast.Span{Start: old.Start + shift, End: old.Start + shift + length})
 	}
@@ -186,7 +187,7 @@ func (s *search) edits(choice []byte) (edits []edit) {
 	for i, at := range s.occurrences {
 		if choice[i] == 1 {
 			replaced = append(replaced, at)
-			edits = append(edits, edit{at, spelled(s.Renaming.To, s.was.dialect)})
+			edits = append(edits, edit{at, spelled(s.newNames[at], s.was.dialect)})
 		}
 	}
 	for _, c := range s.columns {

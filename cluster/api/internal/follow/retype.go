@@ -32,7 +32,8 @@ func retypingOf(sch *schema.Schema) *retyping {
 	if !sch.Converting() {
 		return nil
 	}
-	c := sch.Conversions[len(sch.Conversions)-1]
+	// Those of an attribute's history follow its own.
+	c := sch.Conversions[slices.IndexFunc(sch.Conversions, func(c schema.Conversion) bool { return c.Pending })]
 	r := &retyping{to: c.Type, zone: calendar.UTC}
 	if zone, err := bind.Zone(sch); err == nil {
 		r.zone = zone

@@ -18,6 +18,7 @@ import (
 type Mask struct {
 	sch      *schema.Schema
 	attrs    map[schema.AttrID]bool
+	props    []schema.PropID // of the attributes' histories
 	segments map[schema.SegmentID]bool
 }
 
@@ -32,6 +33,7 @@ func MaskOf(sch *schema.Schema) *Mask {
 	if len(m.attrs) == 0 {
 		return nil
 	}
+	m.props = sch.PersonalProperties()
 	m.segments = sch.PersonalDefinitions()
 	return m
 }
@@ -88,6 +90,9 @@ func (m *Mask) CheckDefinition(seg *schema.Segment) error {
 	for _, id := range seg.Attrs {
 		c.note(m.checkAttributeID(id))
 	}
+	for _, id := range seg.Props {
+		c.note(m.checkPropertyID(id))
+	}
 	for _, id := range seg.Uses {
 		c.note(m.CheckSegment(id, diag.Span{}))
 	}
@@ -120,6 +125,7 @@ func (m *Mask) CheckTrigger(t *catalog.TriggerDefinition) error {
 	// Whether and when an event is sent reveals what the condition and the delay read.
 	if t.OnEvent != nil {
 		c.selectList(t.OnEvent.Needs)
+		c.note(m.CheckHistory(t.OnEvent.Event))
 	}
 	return c.err
 }
@@ -138,6 +144,9 @@ func (c *checker) selectList(l *catalog.SelectList) {
 	}
 	for _, name := range l.Attrs {
 		c.named(ast.KindAttribute, ast.Ident{Name: name})
+	}
+	for _, property := range l.Props {
+		c.note(c.CheckHistory(property[0]))
 	}
 	for _, name := range l.Channels {
 		c.channel(ast.Ident{Name: name})

@@ -17,8 +17,7 @@ func (p Policy) MaskColumns(q *plan.Query) (masked []string) {
 		return nil
 	}
 	for i, item := range q.Items[:q.Visible] {
-		a, ok := item.X.(*plan.Attr)
-		hidden := ok && p.Mask.Attribute(a.ID) || p.Mask.Segment(item.Value)
+		hidden := p.Mask.Column(item.X) || p.Mask.Segment(item.Value)
 		// A column that orders the rows is left as it is, so Permit refuses the query. Masking it would silently change the order.
 		if hidden && !slices.ContainsFunc(q.Order, func(o plan.Order) bool { return o.Item == i }) {
 			q.Items[i].X = &plan.Const{T: item.X.Type()}
@@ -126,8 +125,11 @@ func (m *Mask) CheckPlan(q *plan.Query) error {
 		}
 	}
 	plan.Visit(q, func(x plan.Expr) {
-		if a, ok := x.(*plan.Attr); ok {
-			c.note(m.checkAttributeID(a.ID))
+		switch x := x.(type) {
+		case *plan.Attr:
+			c.note(m.checkAttributeID(x.ID))
+		case *plan.Prop:
+			c.note(m.checkProp(x))
 		}
 	})
 	return c.err

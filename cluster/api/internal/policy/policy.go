@@ -1,7 +1,9 @@
 package policy
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/bind"
@@ -89,7 +91,15 @@ func (p Policy) MaySeeVersion(version *schema.Segment, sch *schema.Schema) bool 
 		_, exists := sch.Definition(id)
 		return !exists || p.Mask.Segment(id)
 	}
-	return !slices.ContainsFunc(version.Attrs, mayBePersonal) && !slices.ContainsFunc(version.Uses, mayBeHidden)
+	// So may the attribute of a history that has been dropped, or has got another type.
+	mayBeOfHistory := func(id schema.PropID) bool {
+		exists := slices.ContainsFunc(sch.Events, func(ev schema.EventType) bool {
+			_, has := ev.PropByID(id)
+			return has
+		})
+		return p.Mask.Property(id) || !exists && strings.Contains(fmt.Sprint(version.Text, version.Parts), schema.HistoryName(""))
+	}
+	return !slices.ContainsFunc(version.Attrs, mayBePersonal) && !slices.ContainsFunc(version.Props, mayBeOfHistory) && !slices.ContainsFunc(version.Uses, mayBeHidden)
 }
 
 // Schema returns a schema as the caller may see it. It is for showing: nothing may be bound or written under it.
