@@ -1,6 +1,6 @@
 // The sizes of a segment in the past.
 
-import { numberOf, quoteName, records, textOf, type Client } from '../api';
+import { RequestError, numberOf, quoteName, records, textOf, type Client } from '../api';
 import { countOf, type Count } from './counting';
 
 export interface Sizes {
@@ -16,16 +16,31 @@ export const weeksAgo = Array.from({ length: weeksOfTrend + 1 }, (_, i) => weeks
 export const clockOf = (weeks: number): string => `now() - ${weeks}w`;
 
 /**
- * Says whether sizes by a clock that was set back tell anything. Attributes have no past, so a condition on them alone has one size at
- * every clock, and its line would claim that nothing has changed.
+ * Says whether sizes by a clock that was set back tell anything. A condition on attributes without a history has one size at every
+ * clock, and its line would claim that nothing has changed.
  */
 export const showsChange = (members: Count[]): boolean => new Set(members).size > 1;
 
-/** Moves the clock back. Attributes keep today's values, so this is not what the segment was. */
+/** Returns undefined if the server refuses a time that no history reaches. The same question must have an answer for the present. */
+export async function ifRecorded<T>(asked: Promise<T>): Promise<T | undefined> {
+  try {
+    return await asked;
+  } catch (error) {
+    if (error instanceof RequestError && (error.code === 'INVALID' || error.code === 'LIMIT')) return undefined;
+    throw error;
+  }
+}
+
+/** Moves the clock back, as far as the past is known. Attributes without a history keep today's values. */
 export async function sizesAsOf(client: Client, where: string, signal: AbortSignal): Promise<Sizes> {
-  const members: Count[] = [];
-  for (const weeks of weeksAgo) members.push(await countOf(client, where, signal, weeks > 0 ? clockOf(weeks) : ''));
-  return { when: weeksAgo.map((weeks) => (weeks === 0 ? 'now' : `${weeks} wk ago`)), members };
+  const sizes: Sizes = { when: ['now'], members: [await countOf(client, where, signal)] };
+  for (let weeks = 1; weeks <= weeksOfTrend; weeks++) {
+    const members = await ifRecorded(countOf(client, where, signal, clockOf(weeks)));
+    if (members === undefined) break;
+    sizes.when.unshift(`${weeks} wk ago`);
+    sizes.members.unshift(members);
+  }
+  return sizes;
 }
 
 export const historyStatement = (segment: string): string => `SHOW HISTORY OF SEGMENT ${quoteName(segment)} LIMIT ${7 * weeksOfTrend}`;

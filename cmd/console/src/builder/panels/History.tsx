@@ -20,8 +20,8 @@ export function History({ counted, live }: { counted: Counted; live?: string }) 
             <Course {...data} />
           ) : (
             <p className="muted small">
-              No trend is known: only today's attributes are kept, and with them the count is the same for each of the last {weeksOfTrend}{' '}
-              weeks. {live === undefined ? 'A live segment records' : 'From tomorrow on this shows'} its true size day by day.
+              No trend is known: attributes without a history have only today's values, and with them the count has not changed.{' '}
+              {live === undefined ? 'A live segment records' : 'From tomorrow on this shows'} its true size day by day.
             </p>
           )
         }
@@ -35,7 +35,9 @@ const Course = memo(function Course({ when, members, isRecorded }: Sizes & { isR
     <div>
       <Trend label="Members over time" height={140} x={when} series={[{ name: 'Members', values: members }]} />
       <p className="muted small">
-        {isRecorded ? 'Members at the end of each day, as recorded.' : `${weeksOfTrend} weeks, with today's contacts and attributes.`}
+        {isRecorded
+          ? 'Members at the end of each day, as recorded.'
+          : `${members.length - 1} weeks, with today's contacts, and today's values of attributes without a history.`}
       </p>
     </div>
   );

@@ -2,7 +2,7 @@
 import { useState } from 'react';
 import { useAccess, useRemote, type Client } from '../../api';
 import { countEach, countOf } from '../../builder/counting';
-import { clockOf, recordedSizes, showsChange, weeksAgo } from '../../builder/history';
+import { clockOf, ifRecorded, recordedSizes, showsChange, weeksAgo } from '../../builder/history';
 import { Badge, CodeOnly, Plain, Sentence, formatNumber, href, segmentLink, useWording } from '../../ui';
 import { Sparkline } from '../../ui/charts';
 import { useInSight } from '../../ui/useInSight';
@@ -96,7 +96,7 @@ export function Course({ saved, queue }: Props) {
       const recorded = saved.kind === 'live' ? await recordedSizes(client, saved.name, signal) : undefined;
       if (recorded) return recorded.members;
       const earlier = weeksAgo.map((weeks) => `${inSegment(saved.name)} AS OF ${clockOf(weeks)}`);
-      const members = await countEach(client, earlier, signal);
+      const members = (await ifRecorded(countEach(client, earlier, signal))) ?? [];
       return showsChange(members) ? members : [];
     }),
   );
