@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/relational"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -22,6 +23,9 @@ func (x *execution) redefine(ctx context.Context, base string, edit func(*schema
 		}
 		if !x.tracksPersonalValues() {
 			forgetPersonalTracks(edited)
+		}
+		if err := relational.CheckNamesOfViews(edited); err != nil {
+			return nil, nil, err
 		}
 		plan, err := follow.Plan(ctx, x.changeOf(before, edited, renaming))
 		if err != nil {

@@ -44,6 +44,10 @@ CREATE LIST blocked ('canary1@x.pl')
 CREATE LIVE SEGMENT adults AS age >= 18
 CREATE LIVE SEGMENT idle AS age < 0
 CREATE STATIC SEGMENT friends AS email = 'canary1@x.pl'
+CREATE VIEW spare AS SELECT id FROM contacts
+CREATE VIEW canaries AS SELECT id, email FROM contacts WHERE email = 'canary1@x.pl'
+CREATE VIEW addresses AS SELECT id, email, salary FROM contacts
+CREATE SEGMENT viewed AS id IN (SELECT id FROM canaries)
 CREATE SEGMENT indirect AS TRUE
 CREATE SEGMENT direct AS email = 'canary1@x.pl'
 CREATE OR REPLACE SEGMENT indirect AS IN SEGMENT direct

@@ -150,7 +150,7 @@ func TestCatalog(t *testing.T) {
 		_, r := d.open("SELECT * FROM " + name)
 		d.want("shop,,"+name+",TABLE,"+base64.StdEncoding.EncodeToString(schemaBytes(r.Schema())), tables(&flightsql.GetTablesOpts{TableNameFilterPattern: &name, IncludeSchema: true}))
 	}
-	d.want("TABLE", d.fetch(d.GetTableTypes(d.ctx)))
+	d.want("TABLE VIEW", d.fetch(d.GetTableTypes(d.ctx)))
 	d.want("…shop,,contacts,id,1,(null)", d.fetch(d.GetPrimaryKeys(d.ctx, flightsql.TableRef{Table: "contacts"})))
 	d.want("", d.fetch(d.GetImportedKeys(d.ctx, flightsql.TableRef{Table: "buy"})))
 	d.want("BOOL,-7,…", d.fetch(d.GetXdbcTypeInfo(d.ctx, nil)))

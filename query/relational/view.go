@@ -81,7 +81,7 @@ func checkWritten(ctx context.Context, text string, sch *schema.Schema, opt bind
 // CheckEdit refuses an edit of a schema that takes away what a view or a text with subqueries needs, or gives a table the name of a
 // view. These texts are bound at each use, so the catalog does not know what they name.
 func CheckEdit(ctx context.Context, now, next *schema.Schema, opt bind.Options) error {
-	if err := checkNamesOfViews(next); err != nil || !losesNames(now, next) {
+	if err := CheckNamesOfViews(next); err != nil || !losesNames(now, next) {
 		return err
 	}
 	for i := range next.Views {
@@ -140,7 +140,8 @@ func Breaks(what, name string, mistake error, sch *schema.Schema) error {
 		WithHint("drop or replace %s first", phrase.Name(name))
 }
 
-func checkNamesOfViews(sch *schema.Schema) error {
+// CheckNamesOfViews refuses a schema in which a table has the name of a view.
+func CheckNamesOfViews(sch *schema.Schema) error {
 	for _, v := range sch.Views {
 		_, isEvent := sch.Event(v.Name)
 		if isEvent || slices.ContainsFunc(sch.Tables, func(t schema.Table) bool { return t.Name == v.Name }) {
