@@ -365,6 +365,12 @@ long.follow: build ## keeps a base equal to a real PostgreSQL for ten nights, an
 	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql
 	python3 -B bench/clients/follow.py $(or $(ROWS),1000000)
 
+long.copy:        ## keeps a real PostgreSQL equal to a base from its feed of changes, through kills of three nodes and of the consumer
+	test -x "$$(pg_config --bindir)/initdb" || apt-get install -y postgresql
+	test -x "$$HOME/.cache/muster-tests/bin/pip" || python3 -m venv "$$HOME/.cache/muster-tests"
+	"$$HOME/.cache/muster-tests/bin/pip" install --quiet --disable-pip-version-check psycopg
+	MUSTER_PYTHON="$$HOME/.cache/muster-tests/bin/python" $(GO) test -count=1 -v ./cmd/muster -run TestDocsKeepACopy -postgresql "$$(pg_config --bindir)"
+
 long.kafka:       ## a million EVENTS from a real Kafka through kills of three nodes, their rate beside HTTP, and Debezium; needs Java, Maven, PostgreSQL
 	MUSTER_KAFKA=$(or $(EVENTS),1000000) $(GO) test -count=1 -timeout 1h -v -run 'TestReal(Kafka|Debezium)' ./cluster/clustertest/chaos
 

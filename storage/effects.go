@@ -34,6 +34,8 @@ type Written struct {
 type Edited struct {
 	Rows  []uint32
 	Event schema.EventID
+	// Times has the time of an event for each of Rows. It is nil for objects, and empty if no event was found.
+	Times []int64
 }
 
 // RecordEffects says whether Prepared.Effects will be asked of the changes to come.
@@ -59,9 +61,9 @@ func (p *Prepared) Effects() *Effects {
 		case *deleteStep:
 			e.Deleted = append(e.Deleted, st.rows...)
 		case removeStep:
-			e.Edited = append(e.Edited, Edited{st.rows, st.event})
+			e.Edited = append(e.Edited, Edited{st.rows, st.event, st.timesOfRemoved()})
 		case *objectsStep:
-			e.Edited = append(e.Edited, Edited{st.touched, st.event})
+			e.Edited = append(e.Edited, Edited{Rows: st.touched, Event: st.event})
 		}
 	}
 	return e

@@ -12,6 +12,7 @@ import (
 type removeStep struct {
 	event            schema.EventID
 	rows             []uint32
+	times            []int64 // for each of rows
 	removed, missing int
 }
 
@@ -46,7 +47,7 @@ func (p *Prepared) deleteEvents(c *change.DeleteEvents, isReplaced bool) error {
 	if isReplaced {
 		p.replaced = scatter(r.Removed, places, c.Rows())
 	}
-	p.steps = append(p.steps, removeStep{c.Event, r.Rows, n, c.Rows() - n})
+	p.steps = append(p.steps, removeStep{c.Event, r.Rows, r.Times, n, c.Rows() - n})
 	return nil
 }
 
@@ -91,7 +92,7 @@ func (p *Prepared) removeByID(b *tile.Batch, anyTime bool) []tile.Removed {
 		}
 	}
 	r.Removed = make([]tile.Removed, len(places))
-	p.steps = append(p.steps, removeStep{event: b.Event, rows: r.Rows, removed: p.tx.Remove(&r)})
+	p.steps = append(p.steps, removeStep{event: b.Event, rows: r.Rows, times: r.Times, removed: p.tx.Remove(&r)})
 	return scatter(r.Removed, places, len(b.Rows))
 }
 
@@ -112,6 +113,14 @@ func (p *Prepared) rowsOf(ids *change.Strings) (rows []uint32, known []bool) {
 		rows[i], known[i] = p.resolve(&k)
 	}
 	return rows, known
+}
+
+// timesOfRemoved returns Edited.Times.
+func (st removeStep) timesOfRemoved() []int64 {
+	if st.removed == 0 {
+		return []int64{}
+	}
+	return st.times
 }
 
 func (st removeStep) commit(s *Shard, r *change.Result) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api/internal/describe"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
+	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -168,7 +169,21 @@ func (x *execution) createBase(ctx context.Context, stmt *ast.CreateBase) error 
 	if err != nil {
 		return err
 	}
+	// Changes are turned on as by ALTER BASE, which tells all groups.
+	keepChanges := opt.Changes.Keep
+	opt.Changes = schema.Changes{}
+	if err := x.node.NeedVersion(catalog.VersionOfSafeDefaults); keepChanges != 0 && err != nil {
+		return err
+	}
 	_, err = x.node.CreateBase(ctx, stmt.Name.Name, opt)
+	if err == nil && keepChanges != 0 {
+		_, err = x.node.ChangeSchema(ctx, stmt.Name.Name, func(now *schema.Schema) (*schema.Schema, error) {
+			next := now.Clone()
+			next.Options.Changes.Keep = keepChanges
+			x.beginRecording(now, next)
+			return next, nil
+		})
+	}
 	return x.confirm(err, "base %s created", stmt.Name.Name)
 }
 
@@ -234,9 +249,16 @@ func rejectionError(r change.Rejection) error {
 
 func (x *execution) alterBase(ctx context.Context, stmt *ast.AlterBase) error {
 	message := "base " + stmt.Name.Name + " changed"
-	if !stmt.Sets("frozen") {
-		return editSchema(ctx, x, stmt, write.AlterBase, message)
+	alter := func(stmt *ast.AlterBase, now *schema.Schema) (*schema.Schema, error) {
+		next, err := write.AlterBase(stmt, now)
+		if err == nil {
+			x.beginRecording(now, next)
+		}
+		return next, err
 	}
-	err := x.node.ChangeFrozen(ctx, stmt.Name.Name, func(now *schema.Schema) (*schema.Schema, error) { return write.AlterBase(stmt, now) })
+	if !stmt.Sets("frozen") {
+		return editSchema(ctx, x, stmt, alter, message)
+	}
+	err := x.node.ChangeFrozen(ctx, stmt.Name.Name, func(now *schema.Schema) (*schema.Schema, error) { return alter(stmt, now) })
 	return x.confirm(err, "%s", message)
 }

@@ -127,7 +127,7 @@ var noDefinitions = strings.Fields(`
 	Campaign.Base Campaign.Version Campaign.Revision Campaign.Error Campaign.CreatedAt Campaign.SentAt Campaign.EndedAt Campaign.Plan Campaign.PlanClock
 	Campaign.MostRecipients Campaign.Counts TriggerDefinition.Campaign
 
-	BaseOptions.Frozen BaseOptions.Lineage Trigger.KeyID Trigger.KeyBase Campaign.KeyBase Trigger.KeyScopes Campaign.KeyTenant
+	BaseOptions.Frozen BaseOptions.Lineage Changes.Since Changes.Secret Trigger.KeyID Trigger.KeyBase Campaign.KeyBase Trigger.KeyScopes Campaign.KeyTenant
 `)
 
 // fieldComparison compares stored definitions field by field, and notes which fields have a value anywhere.

@@ -132,7 +132,7 @@ func (s *Session) TryLoad(ctx context.Context, trial intake.Trial) (Tried, error
 // whyUncounted returns a note if the caller of a dry run may not learn what triggers would get. The note does not reveal whether the base
 // has any.
 func (s *Session) whyUncounted(sch *schema.Schema) string {
-	if live.Any(sch) && !s.policy(sch).Roles.Has(auth.Export) {
+	if live.Tracks(sch) && !s.policy(sch).Roles.Has(auth.Export) {
 		return "what triggers would get was not counted, because that needs the role export"
 	}
 	return ""

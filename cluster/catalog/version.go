@@ -50,6 +50,7 @@ func (c *Command) NeedsVersion() uint64 {
 		c.Protection != nil && c.Protection.Kind == RefusalsSubject && c.Protection.Name == tables.FactsTable,
 		c.Protection != nil && c.Protection.Kind == EventSubject && !c.Protection.Dropped,
 		c.Schema != nil && (slices.ContainsFunc(c.Schema.Events, hasRepeatRule) || c.Schema.TracksPersonalValues() || c.Schema.HasHistories()),
+		c.Schema != nil && c.Schema.Options.Changes.Given(),
 		c.Principal != nil && c.Principal.Put != nil && (c.Principal.Put.Limits.CommitEachWrite || c.Principal.Put.Limits.IgnoreLocks):
 		return VersionOfSafeDefaults
 	case c.Source != nil && c.Source.Definition != nil:

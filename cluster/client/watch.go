@@ -34,6 +34,14 @@ type WatchLine struct {
 	Cause  string    `json:"cause"`
 	Due    time.Time `json:"due"`
 	Silent bool      `json:"silent"` // no trigger sends it
+
+	// A line of WATCH CHANGES has these in place of Segment, Transition and Fields.
+	Table  string          `json:"table"`
+	Change string          `json:"change"` // stored, updated, deleted, merged or erased
+	Key    string          `json:"key"`
+	Time   string          `json:"time"`
+	Rows   json.RawMessage `json:"rows"`
+	Into   string          `json:"into"`
 }
 
 // Entered says whether the contact entered the segment.

@@ -28,7 +28,7 @@ var canaries = regexp.MustCompile(`(?i)canary|918273645546`)
 // foreignBase is one on which only administrators of the server have a role. Its name is a near miss, as suggestions like them.
 const foreignBase = "shoq"
 
-const matrixData = `CREATE BASE shop WITH (spread = 1)
+const matrixData = `CREATE BASE shop WITH (spread = 1, changes = 1d)
 CREATE ATTRIBUTE email TEXT PERSONAL WITH (history = 400d)
 CREATE ATTRIBUTE salary INT PERSONAL
 CREATE ATTRIBUTE moved TIMESTAMP PERSONAL
@@ -83,7 +83,7 @@ var (
 		"COUNT email = 'canery1@x.pl'", "SELECT email FROM contacts ORDER BY 1", "SELECT email FROM contacts GROUP BY email", "SELECT max(salary) FROM contacts",
 		"SELECT country FROM contacts GROUP BY country HAVING max(salary) > 1", "SELECT count(*) FROM contacts GROUP BY WATERFALL pay", "OVERLAP adults, indirect",
 		"DESCRIBE email", "DESCRIBE direct", "DESCRIBE pay", "SHOW HISTORY OF SEGMENT rich", "EXPLAIN ENGLISH COUNT IN SEGMENT direct",
-		"WATCH SEGMENT rich", "WATCH SEGMENT direct", "WATCH SEGMENT adults FROM START WITH (fields = (email))",
+		"WATCH SEGMENTS WITH (fields = (email))", "WATCH SEGMENT rich", "WATCH SEGMENT direct", "WATCH SEGMENT adults FROM START WITH (fields = (email))",
 		"CREATE TRIGGER a ON SEGMENT idle POST 'https://example.com/hook' WITH (fields = (email))", "CREATE TRIGGER b ON SEGMENT rich LEFT POST 'https://example.com/hook'",
 		"SHOW PARKED OF TRIGGER mailing", "SHOW HELD OF TRIGGER mailing", "PAUSE TRIGGER mailing", "CREATE OR REPLACE TRIGGER mailing ON SEGMENT idle POST 'https://example.com/hook'",
 		"UPDATE contacts SET country = email WHERE age < 0", "DELETE FROM visit WHERE contact.email = 'x'", "DELETE FROM contacts WHERE email = 'x'",

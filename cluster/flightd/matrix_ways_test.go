@@ -1,6 +1,8 @@
 package flightd
 
 import (
+	"bufio"
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -83,6 +85,10 @@ func (m *matrix) call(method, path, body string, endless bool) reply {
 	var text []byte
 	if !endless || res.StatusCode != http.StatusOK {
 		text, _ = io.ReadAll(res.Body)
+	}
+	// A watch is read until it has caught up.
+	for lines := bufio.NewScanner(res.Body); endless && !bytes.Contains(text, []byte(`"@progress":{"at"`)) && lines.Scan(); {
+		text = append(text, lines.Bytes()...)
 	}
 	got := reply{failed, fmt.Sprint(string(text), res.Header, res.Trailer)}
 	switch res.StatusCode {

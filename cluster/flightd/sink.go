@@ -37,7 +37,7 @@ type sink struct {
 	encoders sync.Pool
 	piece    []byte
 	watched  *bind.Watched
-	segments map[schema.SegmentID]string // of watched
+	segments map[schema.SegmentID]*schema.Segment // of watched
 }
 
 // Begin sends the schema. Compression is for those who ask, because JDBC and JavaScript cannot read it.

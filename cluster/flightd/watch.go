@@ -1,6 +1,8 @@
 package flightd
 
 import (
+	"encoding/json"
+
 	"github.com/apache/arrow/go/v17/arrow"
 
 	"github.com/musterdb/muster/cluster/api"
@@ -18,6 +20,13 @@ import (
 // watchSchema returns the columns of a WATCH. Positions and progress marks are in the rows, because drivers drop a batch's metadata.
 func watchSchema(w *bind.Watched) *arrow.Schema {
 	text, flag, instant := schema.Type{Kind: schema.KindText}, schema.Type{Kind: schema.KindBool}, schema.Type{Kind: schema.KindTimestamp}
+	if w.Tables != nil {
+		return arrow.NewSchema([]arrow.Field{
+			column("table", text), column("change", text), column("at", instant), column("position", text), column("expired", text),
+			column("key", text), column("contact", text), column("time", instant), column("rows", text), column("initial", flag),
+			column("cause", text), column("into", text), column("into_key", text),
+		}, nil)
+	}
 	columns := []arrow.Field{
 		column("segment", text), column("contact", text), column("transition", text), column("initial", flag),
 		column("at", instant), column("position", text),
@@ -30,6 +39,9 @@ func watchSchema(w *bind.Watched) *arrow.Schema {
 	}
 	// These come last, so that the others have the places at which programs read them.
 	columns = append(columns, column("cause", text), column("due", instant), column("silent", flag))
+	if w.All {
+		columns = append(columns, column("segment_key", text), column("segments", text))
+	}
 	return arrow.NewSchema(columns, nil)
 }
 
@@ -39,11 +51,46 @@ func column(name string, t schema.Type) arrow.Field {
 
 // BeginWatch sends the schema.
 func (s *sink) BeginWatch(w *bind.Watched) error {
-	s.watched, s.segments = w, map[schema.SegmentID]string{}
-	for _, seg := range w.Segments {
-		s.segments[seg.ID] = seg.Name
-	}
+	s.watched = w
+	s.setSegments(w.Segments)
 	return s.Begin(watchSchema(w))
+}
+
+func (s *sink) setSegments(all []*schema.Segment) {
+	s.segments = map[schema.SegmentID]*schema.Segment{}
+	for _, seg := range all {
+		s.segments[seg.ID] = seg
+	}
+}
+
+// Changes sends a row for each.
+func (s *sink) Changes(batch []node.Change) error {
+	names := map[schema.EventID]string{schema.ContactsTable: bind.ContactsTable}
+	for _, table := range s.watched.Tables {
+		names[table.ID] = table.Name
+	}
+	rows := make([][]any, len(batch))
+	for i := range batch {
+		c := &batch[i]
+		rows[i] = []any{
+			names[c.Table], c.Kind.String(), arrow.Timestamp(c.At), c.Position.String(), nil,
+			string(c.Key.Append(nil)), nullUnless(len(c.ID) > 0, string(c.ID)), nullUnless(c.Timed, arrow.Timestamp(c.Time)), "[" + string(c.Rows) + "]", c.Initial,
+			nullUnless(!c.Initial, c.Cause.String()), nullUnless(c.Into != "", c.Into), nullUnless(c.Into != "", string(c.IntoKey.Append(nil))),
+		}
+	}
+	return s.rows(rows)
+}
+
+func nullUnless(isGiven bool, cell any) any {
+	if isGiven {
+		return cell
+	}
+	return nil
+}
+
+func textOfJSON(texts map[string]string) string {
+	encoded, _ := json.Marshal(texts) // texts never fail
+	return string(encoded)
 }
 
 // Transitions sends a row for each.
@@ -59,7 +106,7 @@ func (s *sink) Transitions(batch []node.Transition) error {
 		if t.Entered || t.Initial {
 			direction = "entered"
 		}
-		rows[i] = []any{s.segments[t.Segment], contact, direction, t.Initial, arrow.Timestamp(t.At), string(t.Position.Append(nil))}
+		rows[i] = []any{s.segments[t.Segment].Name, contact, direction, t.Initial, arrow.Timestamp(t.At), string(t.Position.Append(nil))}
 		for k, attr := range s.watched.Fields {
 			if v := t.Fields[k]; !v.Null() && (v.Kind != attr.Type.Kind || v.Scale != attr.Type.Scale) {
 				return diag.New(diag.Conflict, diag.Span{}, "the attribute %s has another type now, and a stream cannot change its columns", phrase.Name(attr.Name)).
@@ -68,6 +115,9 @@ func (s *sink) Transitions(batch []node.Transition) error {
 			rows[i] = append(rows[i], t.Fields[k])
 		}
 		rows[i] = append(rows[i], s.afterFields(t)...)
+		if s.watched.All {
+			rows[i] = append(rows[i], api.SegmentKey(s.segments[t.Segment]))
+		}
 	}
 	return s.rows(rows)
 }
@@ -93,5 +143,14 @@ func (s *sink) Progress(p api.Progress) error {
 	if p.CaughtUp {
 		at = arrow.Timestamp(p.Clock)
 	}
-	return s.rows([][]any{{nil, nil, "progress", false, at, string(p.Position.Append(nil))}})
+	if s.watched.Tables != nil {
+		return s.rows([][]any{{nil, "progress", at, p.Position.String(), nullUnless(p.Expired != nil, textOfJSON(p.ExpiredTimes()))}})
+	}
+	row := make([]any, s.columns.NumFields())
+	copy(row, []any{nil, nil, "progress", false, at, p.Position.String()})
+	if s.watched.All {
+		s.setSegments(p.Segments)
+		row[len(row)-1] = textOfJSON(p.SegmentNames())
+	}
+	return s.rows([][]any{row})
 }

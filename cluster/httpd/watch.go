@@ -2,6 +2,7 @@ package httpd
 
 import (
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -34,15 +35,13 @@ func (s *server) watch(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusMethodNotAllowed)
 		return
 	}
-	if !q.Has("segment") {
-		refuse(w, http.StatusBadRequest, "the URL names no segment", "write ?segment=vip, and if you like &segment=lapsed&from=start&field=email")
+	stmt, ok := watchOfURL(q)
+	if !ok {
+		refuse(w, http.StatusBadRequest, "the URL must name either segments or tables",
+			"write ?segment=vip&segment=lapsed, ?segments=all or ?changes=contacts&changes=purchase, and if you like &from=start; segments also take &field=email")
 		return
 	}
-	var segments []ast.SegmentName
-	for _, name := range q["segment"] {
-		segments = append(segments, ast.SegmentName{Name: ast.Ident{Name: name}})
-	}
-	stmt := &ast.Watch{Segment: segments[0], Others: segments[1:], Start: strings.EqualFold(q.Get("from"), "start")}
+	stmt.Start = strings.EqualFold(q.Get("from"), "start")
 	if q.Has("from") && !stmt.Start {
 		stmt.From = &ast.Literal{Kind: ast.LitText, Text: q.Get("from")}
 	}
@@ -55,6 +54,28 @@ func (s *server) watch(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
+// watchOfURL returns a WATCH with only what it watches, and false unless the URL says that in exactly one way.
+func watchOfURL(q url.Values) (*ast.Watch, bool) {
+	stmt := &ast.Watch{All: q.Get("segments") == "all"}
+	for i, name := range q["segment"] {
+		if segment := (ast.SegmentName{Name: ast.Ident{Name: name}}); i == 0 {
+			stmt.Segment = segment
+		} else {
+			stmt.Others = append(stmt.Others, segment)
+		}
+	}
+	for _, name := range q["changes"] {
+		stmt.Tables = append(stmt.Tables, ast.Ident{Name: name})
+	}
+	switch {
+	case q.Has("segments"):
+		return stmt, stmt.All && !q.Has("segment") && !q.Has("changes")
+	case q.Has("changes"):
+		return stmt, !q.Has("segment") && !q.Has("field")
+	}
+	return stmt, q.Has("segment")
+}
+
 // BeginWatch makes the answer a stream: of server-sent events if the request accepts them and names no format, else NDJSON.
 func (a *answer) BeginWatch(watched *bind.Watched) error {
 	events := acceptsEvents(a.r)
@@ -65,6 +86,9 @@ func (a *answer) BeginWatch(watched *bind.Watched) error {
 	a.watchStream = &watchStream{out: a.w, events: events, stall: a.stall, fields: watched.FieldNames(), heads: map[schema.SegmentID][]byte{}}
 	for _, seg := range watched.Segments {
 		a.heads[seg.ID] = append(rowtext.AppendJSONText([]byte(`{"segment":`), seg.Name), `,"contact":`...)
+	}
+	for _, table := range append(watched.Tables, bind.WatchedTable{ID: schema.ContactsTable, Name: bind.ContactsTable}) {
+		a.heads[table.ID.ChangesID()] = append(rowtext.AppendJSONText([]byte(`{"table":`), table.Name), `,"change":"`...)
 	}
 	a.w.Header().Set("Content-Type", "application/x-ndjson")
 	if events {
@@ -80,11 +104,13 @@ type watchStream struct {
 	out    http.ResponseWriter
 	events bool // server-sent events, else NDJSON
 	stall  time.Duration
-	heads  map[schema.SegmentID][]byte // how the JSON of a transition begins
+	heads  map[schema.SegmentID][]byte // how the JSON of a transition or a change begins
 	fields []string                    // their names
 
 	buffer   []byte
-	position []byte     // of the last line
+	position []byte // of the last line
+	at       int64  // of the last change
+	atText   []byte
 	pending  chan error // of a write that the client has not taken within stall
 }
 
@@ -146,7 +172,54 @@ func (s *watchStream) Progress(p api.Progress) error {
 	if p.Stalled != nil {
 		b = append(append(append(b, `"stalled":`...), mustJSON(p.Stalled.Segments)...), ',')
 	}
+	if p.Segments != nil {
+		b = append(append(append(b, `"segments":`...), mustJSON(p.SegmentNames())...), ',')
+		clear(s.heads)
+		for _, seg := range p.Segments {
+			s.heads[seg.ID] = append(rowtext.AppendJSONText([]byte(`{"segment":`), seg.Name), `,"segment_key":"`+api.SegmentKey(seg)+`","contact":`...)
+		}
+	}
+	if p.Expired != nil {
+		b = append(append(append(b, `"expired":`...), mustJSON(p.ExpiredTimes())...), ',')
+	}
 	return s.send(s.endLine(s.appendPosition(b), "progress"))
+}
+
+// Changes sends a line for each.
+func (s *watchStream) Changes(batch []node.Change) error {
+	b := s.buffer[:0]
+	for i := range batch {
+		s.position = batch[i].Position.Append(s.position[:0])
+		b = s.endLine(s.appendChange(s.beginLine(b, ""), &batch[i]), "")
+	}
+	return s.send(b)
+}
+
+func (s *watchStream) appendChange(b []byte, c *node.Change) []byte {
+	b = append(append(b, s.heads[c.Table.ChangesID()]...), c.Kind.String()...)
+	b = append(c.Key.Append(append(b, `","key":"`...)), `","contact":`...)
+	if len(c.ID) == 0 {
+		b = append(b, "null,"...)
+	} else {
+		b = append(rowtext.AppendJSONText(b, string(c.ID)), ',')
+	}
+	if c.Into != "" {
+		b = rowtext.AppendJSONText(append(b, `"into":`...), c.Into)
+		b = append(c.IntoKey.Append(append(b, `,"into_key":"`...)), `",`...)
+	}
+	if c.Timed {
+		b = append(calendar.AppendTimestamp(append(b, `"time":"`...), c.Time), `",`...)
+	}
+	b = append(append(append(b, `"rows":[`...), c.Rows...), "],"...)
+	if c.Initial {
+		b = append(b, `"initial":true,`...)
+	} else {
+		b = append(append(append(b, `"cause":"`...), c.Cause.String()...), `",`...)
+	}
+	if s.atText == nil || s.at != c.At { // the lines of one write share it
+		s.at, s.atText = c.At, appendAt(s.atText[:0], c.At)
+	}
+	return s.appendPosition(append(b, s.atText...))
 }
 
 // beginLine appends what stands before the JSON of a transition, whose kind is empty, or of another kind of line.

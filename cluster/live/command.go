@@ -33,6 +33,8 @@ const (
 	opBranch       = 11 // nothing follows: the group was restored from a backup
 
 	opImport = 12 // as opLastPiece, for a step of an import (import.go)
+
+	opNoteErased = 13 // a count (varint), and so many ids, each with its length; since version 15 of the cluster
 )
 
 // NewestDerivation is the newest version of how transitions are derived. A program that would derive others from the same log needs a new one,

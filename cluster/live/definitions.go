@@ -25,6 +25,7 @@ import (
 type Definitions struct {
 	items    items
 	hash     uint64                          // of items
+	tracks   bool                            // see Tracks
 	tables   []*item                         // the look-ups and lists among the items
 	rules    *incremental.Rules              // all live segments, compiled together
 	segments map[uint64]*incremental.Segment // by items.fingerprint, so that later definitions can reuse the unchanged ones
@@ -262,6 +263,7 @@ func (c *Cache) get(hash uint64, older *Definitions, read func() (items, error))
 		return nil, errors.New("the definitions of live segments are not those that their hash names")
 	}
 	d := &Definitions{items: all, hash: hash, segments: make(map[uint64]*incremental.Segment, len(all))}
+	d.tracks = !all.hasOnlyChanges()
 	var segments []*incremental.Segment
 	for _, seg := range all.live() {
 		if all[key{boundariesKind, uint32(seg.ID)}] != nil {

@@ -15,8 +15,11 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Any says whether a base has live segments, or event types whose events are recorded as theirs are.
-func Any(sch *schema.Schema) bool {
+// Any says whether a base has live segments, or records events or changes as it would record their transitions.
+func Any(sch *schema.Schema) bool { return sch.Options.Changes.Given() || Tracks(sch) }
+
+// Tracks is Any without changes, for which no contact is evaluated.
+func Tracks(sch *schema.Schema) bool {
 	for i := range sch.Segments {
 		if sch.Segments[i].Live() {
 			return true

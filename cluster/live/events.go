@@ -43,20 +43,26 @@ func (r *eventRecorder) under(op Operation) {
 type observer struct{ *Shard }
 
 func (s observer) Before(e *storage.Effects) {
-	s.tracker.Before(e)
-	s.events.appended = e.Appended
+	s.beforeChanges(e)
+	if s.Definitions().Tracks() {
+		s.tracker.Before(e)
+		s.events.appended = e.Appended
+	}
 }
 
 // After records the events. Only now do new contacts have their ids, and new texts their codes. Repeated events that an ID has dropped
 // are not among them.
 func (s observer) After() {
-	s.tracker.After()
+	if s.Definitions().Tracks() {
+		s.tracker.After()
+	}
 	for i := range s.events.appended {
 		if events := &s.events.appended[i]; s.recordsEvents(events.Event()) {
 			s.recordEvents(events)
 		}
 	}
 	s.events.appended = nil
+	s.afterChanges()
 }
 
 // recordsEvents says whether some trigger wants the events of a type that the command at hand brings. A load of a year's history must

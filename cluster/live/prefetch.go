@@ -20,7 +20,7 @@ func (s *Shard) AppendRows(rows []uint32, ch *change.Change) []uint32 {
 func (s *Shard) Prefetch(rows []uint32, until int64) {
 	s.lockToChange()
 	defer s.mu.Unlock()
-	if s.tracker != nil {
+	if s.tracker != nil && s.Definitions().Tracks() {
 		s.tracker.Prefetch(rows, until)
 		s.publish()
 	}

@@ -47,6 +47,7 @@ type Shard struct {
 	setBacks uint32               // how often the tracker's clock was set back, under derivationOfEpochs
 	epoch    uint32               // what the transitions get that are being derived; see advance
 	events   eventRecorder
+	changed  changeRecorder
 	mails    []guard.Mail  // that the command at hand has yet to store as events
 	migrated []migratedRef // whose events the command at hand has yet to give their serials
 
@@ -198,6 +199,8 @@ func (s *Shard) Command(payload []byte, stamp int64) (res change.Result, err err
 		}
 	case opErase:
 		s.step(stamp, under, func() { err = s.erase(d) })
+	case opNoteErased:
+		s.step(stamp, under, func() { err = s.noteErased(d) })
 	case opPiece, opLastPiece, opImport:
 		s.step(stamp, under, func() {
 			err = s.stage(d)
@@ -325,9 +328,13 @@ func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
 		// Without a tracker the feed hears of no deletions, and could not erase the ids that it has. So it is emptied.
 		s.stopTracking()
 		s.Feed().Clear()
-	case s.tracker == nil:
+	case s.tracker == nil, to.Tracks() != s.Definitions().Tracks():
+		if s.tracker != nil {
+			s.tracker.Close()
+		}
 		s.tracker = incremental.NewTracker(s.cfg.Alloc, s.data.OwnView(), to.rules, clock, epochSink{s})
 		s.data.Observe(observer{s})
+	case !to.Tracks():
 	default:
 		if rows, known := s.rowsToRedefine(to); known {
 			s.tracker.RedefineFor(to.rules, before, rows)
@@ -339,8 +346,12 @@ func (s *Shard) define(to *Definitions, before *storage.View, clock int64) {
 	s.hadBoundaries.Store(s.HadBoundaries() || len(to.Relative()) > 0)
 }
 
-// configureFeed turns the feed's compaction on, once the definitions' derivation shows that every node can read compacted files.
+// configureFeed tells the feed how long to keep changes. It turns compaction on, once the definitions' derivation shows that every node
+// can read compacted files.
 func (s *Shard) configureFeed(d *Definitions) {
+	if f := s.Feed(); f != nil {
+		f.KeepChanges(d.Changes().Keep)
+	}
 	if d.Derivation() >= incremental.DerivationOfCauses {
 		s.Feed().KeepBySegment()
 	}
@@ -375,7 +386,7 @@ func (s *Shard) Warm(pause func()) bool {
 		}
 		return undisturbed
 	}
-	if s.tracker == nil || !s.tracker.Warm(proceed) {
+	if s.tracker == nil || !s.Definitions().Tracks() || !s.tracker.Warm(proceed) {
 		s.abandoned = 0
 		return false
 	}

@@ -213,7 +213,7 @@ func (w *blockWriter) noteContacts(ch *change.Change) bool {
 
 // paced says whether each piece of many contacts is an entry of its own, and only a few are in flight on the node. Live segments make a row cost many
 // times as much, so a large entry would keep other writers waiting for the log and for a core.
-func (w *blockWriter) paced() bool { return live.Any(w.sch) }
+func (w *blockWriter) paced() bool { return live.Tracks(w.sch) }
 
 // loadGap is the pause after which a load has ended. The next file of a script begins sooner.
 const loadGap = 2 * time.Second

@@ -292,6 +292,9 @@ func (er *eraser) eraseShard(ctx context.Context, g *dataGroup, e erasure) error
 	// Forget drops the dictionary texts that nothing uses any more.
 	done, err := settle(g.Propose(ctx, housekeeping(base, &change.Forget{})))
 	er.node.follow(g, base, done)
+	if err == nil {
+		err = er.noteErased(ctx, g, e)
+	}
 	if err == nil && g.sm.Live(base) != nil {
 		_, err = settle(g.Propose(ctx, fsm.LiveProposal(base, live.Erase(e.IDs))))
 	}

@@ -37,6 +37,7 @@ func (n *Node) serveFeeds() {
 	handleGroup(n, liveLagCall, func(_ context.Context, g *dataGroup, base schema.BaseID) (time.Duration, error) {
 		return g.liveLag(n.cfg.Clock(), base), nil
 	})
+	handleGroup(n, changedRowsCall, changedRowsHere)
 	watch.Serve(watchHost{n})
 }
 

@@ -119,19 +119,28 @@ type Overlap struct {
 	AsOf  Expr `ast:"optional"`
 }
 
-// Watch is WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (item, …))].
+// Watch is WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (item, …))], or one of two forms that name no segment:
+// WATCH SEGMENTS, and WATCH CHANGES OF table, ….
 type Watch struct {
-	Segment SegmentName
+	Segment SegmentName   `ast:"optional"`
 	Others  []SegmentName `ast:"optional"` // after the first
 	Start   bool
 	From    *Literal `ast:"optional"`
 	Fields  []Name   `ast:"optional"`
 	At      Span
 	Items   []Item `ast:"optional"` // the fields instead of Fields, if one of them is more than a name
+
+	All    bool    // WATCH SEGMENTS
+	Tables []Ident `ast:"optional"` // of WATCH CHANGES
 }
 
-// Segments returns all segments that are watched.
-func (w *Watch) Segments() []SegmentName { return append([]SegmentName{w.Segment}, w.Others...) }
+// Segments returns the segments that the statement names.
+func (w *Watch) Segments() []SegmentName {
+	if w.All || len(w.Tables) > 0 {
+		return nil
+	}
+	return append([]SegmentName{w.Segment}, w.Others...)
+}
 
 func (*CreateObject) stmt()    {}
 func (*CreateLookup) stmt()    {}

@@ -14,19 +14,30 @@ import (
 // Watched holds the segments and fields of a WATCH, in the statement's order.
 type Watched struct {
 	Segments []*schema.Segment // all live
+	All      bool              // Segments is left to who runs the statement, and changes meanwhile
+	Tables   []WatchedTable    // of WATCH CHANGES, which has nothing else
 	// Fields are attributes. If there are Items, they are the names and the types of these, without ids.
 	Fields []schema.Attribute
 	Items  []ast.Item  // the fields, if one of them is more than an attribute
 	Plan   *plan.Query // of Items, as they were bound first
 }
 
-// Watch binds the names of WATCH SEGMENT.
+// WatchedTable is the contacts, or a type of events or objects.
+type WatchedTable struct {
+	ID   schema.EventID // or schema.ContactsTable
+	Name string
+}
+
+// Watch binds the names of a WATCH.
 func Watch(s *ast.Watch, sch *schema.Schema, opt Options) (*Watched, error) {
+	if len(s.Tables) > 0 {
+		return watchChanges(s, sch)
+	}
 	b, err := newBinder(sch, opt, names.Scope{})
 	if err != nil {
 		return nil, err
 	}
-	w := &Watched{}
+	w := &Watched{All: s.All}
 	for _, name := range s.Segments() {
 		of, err := b.segmentNamed(name)
 		switch {
@@ -53,6 +64,42 @@ func Watch(s *ast.Watch, sch *schema.Schema, opt Options) (*Watched, error) {
 		w.Fields = append(w.Fields, attr)
 	}
 	return w, nil
+}
+
+func watchChanges(s *ast.Watch, sch *schema.Schema) (*Watched, error) {
+	if len(s.Columns()) > 0 {
+		return nil, diag.New(diag.Invalid, s.At, "WATCH CHANGES sends whole rows, and takes no fields")
+	}
+	w := &Watched{}
+	for _, name := range s.Tables {
+		table := WatchedTable{schema.ContactsTable, ContactsTable}
+		if ev, ok := sch.Event(name.Name); ok {
+			table = WatchedTable{ev.ID, ev.Name}
+		} else if name.Name != ContactsTable {
+			return nil, unwatchableTable(sch, name)
+		}
+		if slices.Contains(w.Tables, table) {
+			return nil, diag.New(diag.Invalid, name.At, "%s is named twice", phrase.Name(name.Name)).WithHint("name it once")
+		}
+		w.Tables = append(w.Tables, table)
+	}
+	if !sch.Options.Changes.Given() {
+		return nil, diag.New(diag.Invalid, s.At, "the base %s does not record its changes", phrase.Name(sch.Name)).
+			WithHint("run ALTER BASE %s WITH (changes = 3d), and then watch FROM START", phrase.Name(sch.Name))
+	}
+	return w, nil
+}
+
+func unwatchableTable(sch *schema.Schema, name ast.Ident) error {
+	known := []string{ContactsTable}
+	for i := range sch.Events {
+		known = append(known, sch.Events[i].Name)
+	}
+	err := phrase.Unknown(name.At, "table", name.Name, known)
+	if err.Hint == "" {
+		return err.WithHint("WATCH CHANGES takes contacts, and types of events and objects: %s", phrase.List(known))
+	}
+	return err
 }
 
 func (w *Watched) compute(s *ast.Watch, sch *schema.Schema, opt Options) (err error) {

@@ -450,7 +450,7 @@ func (o *offers) names(f *frame) {
 		if o.shape[0].words == "CREATE BASE" {
 			o.keywords("timezone = ,schema = open,schema = strict,spread = 16")
 		}
-		o.keywords("widen_to_text = false")
+		o.keywords("widen_to_text = false,changes = 3d")
 	case pOptionValue:
 		o.option(f)
 	case pDone, pSorted, pFieldsOpen:

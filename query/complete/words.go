@@ -18,7 +18,7 @@ var clauseWords = func() map[string]bool {
 		SET SHOW SKIP STATIC STORAGE THAN TIME TO TRACK UPDATE UPSERT USAGE USE ZONE CONFLICT DO INSERT NOTHING
 		HELD PARKED PAUSE POST RESEND RESUME ROTATE SECRET TEST TRIGGER TRIGGERS UNSET
 		PRODUCE SOURCE SOURCES SUPPRESS TRACKING UNSUPPRESS WEBHOOK
-		DEFINITIONS VERSIONS
+		DEFINITIONS VERSIONS CHANGES
 		ADDRESS CHANNEL CHANNELS CONSENT FILE REACHABLE REASON REFUSALS SUBSCRIBE UNSUBSCRIBE
 		CAMPAIGN CAMPAIGNS CANCEL LIFT REPORT SEND STEP VARIANT
 		AUDIT GRANT GRANTS GROUPS NODES PASSWORD REVOKE ROLES TOKEN TOKENS USER USERS
@@ -70,6 +70,7 @@ var help = map[string]string{
 	"CREATE SEGMENT": "a stored condition", "CREATE STATIC SEGMENT": "a stored list of contacts", "CREATE ATTRIBUTE": "of contacts: stored, or computed by AS expression", "CREATE EVENT": "a type of event", "CREATE BASE": "a base of its own contacts",
 	"DROP": "a base, attribute, event or segment", "RENAME": "a base, attribute, event or segment", "ALTER": "a base, an attribute, an event or a static segment", "USE": "another base",
 	"UPSERT CONTACT": "set attributes of one contact", "UPDATE contacts": "set attributes where a condition holds", "TRACK": "add one event, or one to each contact of an audience", "DELETE CONTACT": "erase one contact", "MERGE CONTACT": "move all that one contact has to another", "DELETE FROM": "delete events",
+	"WATCH SEGMENTS": "who enters and who leaves any live segment", "WATCH CHANGES OF": "rows as they are stored, updated and deleted",
 	"WATCH SEGMENT": "who enters and who leaves, as it happens", "COPY": "load a file, or write one", "KILL": "end a statement that runs",
 	"CREATE WATERFALL": "segments of which a contact is in the first that fits", "CREATE OBJECT": "a type of things that contacts have", "CREATE LOOKUP": "rows that a property of events points to",
 	"CREATE LIST": "values for IN LIST", "OVERLAP": "how many contacts are in which segments at once", "EXPLAIN ENGLISH": "a statement as a sentence", "EXPLAIN CONTACT": "why a contact is in a segment or not",

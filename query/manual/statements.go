@@ -96,4 +96,5 @@ var NotRun = map[string]string{
 	"REPORT": needsMails, "REPORT LIFT": needsMails, "SHOW EVENT ROLES": needsMails,
 	"COPY": "the client runs it: [load files](../how-to/load-files.md)", "COPY (": "the client runs it: [export](../how-to/export-for-a-campaign.md)",
 	"USE": "the client runs it", "KILL": "needs a running statement: [inspect](inspect.md)", "WATCH SEGMENT": "runs until it is ended: [watch](watch.md)",
+	"WATCH SEGMENTS": "runs until it is ended: [watch](watch.md)", "WATCH CHANGES": "runs until it is ended: [changes](changes.md)",
 }

@@ -179,6 +179,8 @@ type grammar struct {
 	Funnel          *funnelStmt          `parser:"| @@"`
 	Affinity        *affinityStmt        `parser:"| @@"`
 	Watch           *watchStmt           `parser:"| @@"`
+	WatchSegments   *watchSegmentsStmt   `parser:"| @@"`
+	WatchChanges    *watchChangesStmt    `parser:"| @@"`
 	CreateObject    *createObjectStmt    `parser:"| @@"`
 	CreateLookup    *createLookupStmt    `parser:"| @@"`
 	CreateList      *createListStmt      `parser:"| @@"`

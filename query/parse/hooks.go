@@ -442,7 +442,7 @@ func (p *parser) option() (o ast.Option, err error) {
 	switch kind := p.tok.Type; {
 	case kind == tokText, kind == tokQuoted:
 		o.Value = lex.Unquote(p.tok.Value)
-	case kind == tokIdent, kind == tokInt, kind == tokMeasure && (strings.EqualFold(o.Key.Name, "quota") || strings.EqualFold(o.Key.Name, ast.OptionHistory)):
+	case kind == tokIdent, kind == tokInt, kind == tokMeasure && contains([]string{"quota", "changes", ast.OptionHistory}, strings.ToLower(o.Key.Name)):
 		o.Value = p.tok.Value
 	default:
 		return o, p.expected("a text, a number or a word")

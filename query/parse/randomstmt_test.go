@@ -191,8 +191,14 @@ func (g *generator) segments() ast.Stmt {
 	if !w.Start && g.one(2) {
 		w.From = g.text()
 	}
-	if g.one(2) {
+	switch g.IntN(4) {
+	case 0:
 		w.Others = several(g, 1, 2, g.segmentName)
+	case 1:
+		w.Segment, w.All = ast.SegmentName{}, true
+	case 2:
+		w.Segment, w.Tables = ast.SegmentName{}, several(g, 1, 3, g.ident)
+		return w
 	}
 	if g.one(2) {
 		w.Fields = several(g, 1, 3, func() ast.Name { return *g.name() })

@@ -59,6 +59,7 @@ var strangeSeconds = map[string]string{
 	"SHOW LIST": "write DESCRIBE LIST name, or SHOW LISTS", "UPSERT LIST": "write ALTER LIST name ADD 'value', …", "DELETE LIST": "write DROP LIST name",
 	"SHOW OBJECT": "write DESCRIBE OBJECT name, or SHOW OBJECTS", "SHOW LOOKUP": "write DESCRIBE LOOKUP name, or SHOW LOOKUPS", "ALTER WATERFALL": "write CREATE OR REPLACE WATERFALL name AS …",
 	"MERGE INTO": "write UPSERT CONTACT 'id' SET …; two contacts become one by MERGE CONTACT 'id' INTO 'id'", "MERGE CONTACTS": "write MERGE CONTACT 'id' INTO 'id'",
+	"WATCH ALL":      "write WATCH SEGMENTS",
 	"ALTER DATABASE": "write ALTER BASE name WITH (…)",
 	"DELETE SEGMENT": "write DROP SEGMENT name", "DELETE EVENT": "write DROP EVENT name, or DELETE FROM name WHERE … for some of its events",
 }

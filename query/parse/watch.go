@@ -6,11 +6,21 @@ import (
 	"github.com/musterdb/muster/query/ast"
 )
 
-const watchShape = "WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (value [AS name], …))]"
+const (
+	watchShape        = "WATCH SEGMENT name, … [FROM 'position' | FROM START] [WITH (fields = (value [AS name], …))]"
+	watchAllShape     = "WATCH SEGMENTS [FROM 'position' | FROM START] [WITH (fields = (value [AS name], …))]"
+	watchChangesShape = "WATCH CHANGES OF table, … [FROM 'position' | FROM START]"
+)
 
 var watchHints = map[string]string{
 	"AND":   "the segments are joined by commas: WATCH SEGMENT a, b",
 	"WHERE": "a condition belongs to the segment: CREATE LIVE SEGMENT name AS condition",
+}
+
+var watchChangesHints = map[string]string{
+	"AND":   "the tables are joined by commas: WATCH CHANGES OF contacts, purchase",
+	"WHERE": "WATCH CHANGES sends all rows; to follow a condition, watch a live segment",
+	"WITH":  "WATCH CHANGES sends whole rows, and has no options",
 }
 
 type watchStmt struct {
@@ -24,6 +34,36 @@ type watchStmt struct {
 func (s *watchStmt) node() (ast.Stmt, error) {
 	n := &ast.Watch{Segment: s.Segments.L[0], Start: s.Start, From: s.From.X, Fields: s.Fields.F.names, Items: s.Fields.F.items}
 	n.Others = append(n.Others, s.Segments.L[1:]...)
+	n.At = spanOf(&s.Tokens[0]).To(spanOf(&s.Tokens[len(s.Tokens)-1]))
+	return n, nil
+}
+
+type watchSegmentsStmt struct {
+	Tokens []lexer.Token
+	Start  bool             `parser:"'WATCH' 'SEGMENTS' ( 'FROM' ( @'START'"`
+	From   positionHook     `parser:"| @@ ) )?"`
+	Fields watchOptionsHook `parser:"( 'WITH' @@ )?"`
+}
+
+func (s *watchSegmentsStmt) node() (ast.Stmt, error) {
+	n := &ast.Watch{All: true, Start: s.Start, From: s.From.X, Fields: s.Fields.F.names, Items: s.Fields.F.items}
+	n.At = spanOf(&s.Tokens[0]).To(spanOf(&s.Tokens[len(s.Tokens)-1]))
+	return n, nil
+}
+
+type watchChangesStmt struct {
+	Tokens []lexer.Token
+	Table  tableName    `parser:"'WATCH' 'CHANGES' 'OF' @@"`
+	More   []tableName  `parser:"( ',' @@ )*"`
+	Start  bool         `parser:"( 'FROM' ( @'START'"`
+	From   positionHook `parser:"| @@ ) )?"`
+}
+
+func (s *watchChangesStmt) node() (ast.Stmt, error) {
+	n := &ast.Watch{Tables: []ast.Ident{s.Table.Ident}, Start: s.Start, From: s.From.X}
+	for _, table := range s.More {
+		n.Tables = append(n.Tables, table.Ident)
+	}
 	n.At = spanOf(&s.Tokens[0]).To(spanOf(&s.Tokens[len(s.Tokens)-1]))
 	return n, nil
 }

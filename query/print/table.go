@@ -96,8 +96,7 @@ func (p *printer) several(s ast.Stmt) bool {
 		list(p, s.Names, p.segmentName)
 		p.statementClock(s.AsOf)
 	case *ast.Watch:
-		p.WriteString("WATCH SEGMENT ")
-		list(p, s.Segments(), p.segmentName)
+		p.watched(s)
 		p.flag(s.Start, " FROM START")
 		if s.From != nil {
 			p.WriteString(" FROM ")
@@ -112,4 +111,18 @@ func (p *printer) several(s ast.Stmt) bool {
 		return false
 	}
 	return true
+}
+
+// watched writes a WATCH up to its FROM.
+func (p *printer) watched(s *ast.Watch) {
+	switch {
+	case len(s.Tables) > 0:
+		p.WriteString("WATCH CHANGES OF ")
+		list(p, s.Tables, p.name)
+	case s.All:
+		p.WriteString("WATCH SEGMENTS")
+	default:
+		p.WriteString("WATCH SEGMENT ")
+		list(p, s.Segments(), p.segmentName)
+	}
 }

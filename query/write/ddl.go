@@ -55,7 +55,7 @@ func AlterBase(s *ast.AlterBase, sch *schema.Schema) (*schema.Schema, error) {
 				how = "freeze the base, back it up, and run muster admin backup restore --spread … --replace"
 			}
 			return nil, diag.New(diag.Invalid, o.Key.At, "the option %s of a base cannot be changed: %s", key, why).
-				WithHint("ALTER BASE sets widen_to_text, quota and frozen; for another %s %s", key, how)
+				WithHint("ALTER BASE sets widen_to_text, changes, quota and frozen; for another %s %s", key, how)
 		}
 	}
 	out := edit(sch)
@@ -81,7 +81,7 @@ func setBaseOptions(opt *schema.BaseOptions, given []ast.Option) error {
 	return nil
 }
 
-var baseOptions = []string{"timezone", "schema", "spread", "widen_to_text", "quota", "frozen"}
+var baseOptions = []string{"timezone", "schema", "spread", "widen_to_text", "changes", "quota", "frozen"}
 
 func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 	switch key {
@@ -94,6 +94,8 @@ func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 		return nil
 	case "schema":
 		return schemaOption(opt, o)
+	case "changes":
+		return changesOption(opt, o)
 	case "quota":
 		return quotaOption(opt, o)
 	case "spread":
@@ -112,7 +114,7 @@ func baseOption(opt *schema.BaseOptions, key string, o ast.Option) error {
 	}
 	e := phrase.Unknown(o.Key.At, "option", o.Key.Name, baseOptions)
 	if e.Hint == "" {
-		e = e.WithHint("the options are timezone, schema, spread, widen_to_text, quota and frozen")
+		e = e.WithHint("the options are timezone, schema, spread, widen_to_text, changes, quota and frozen")
 	}
 	return e
 }
@@ -121,6 +123,22 @@ func checkBoolOption(key string, o ast.Option) error {
 	if !strings.EqualFold(o.Value, "true") && !strings.EqualFold(o.Value, "false") {
 		return diag.New(diag.Invalid, o.At, "%s is true or false, not %s", key, phrase.Text(o.Value))
 	}
+	return nil
+}
+
+// changesOption sets for how long changes are kept. Who runs the statement sets the rest of schema.Changes.
+func changesOption(opt *schema.BaseOptions, o ast.Option) error {
+	const shortest, longest = time.Minute, 90 * 24 * time.Hour
+	if strings.EqualFold(o.Value, "none") {
+		opt.Changes.Keep = 0
+		return nil
+	}
+	d, err := calendar.ParseDuration(o.Value)
+	if err != nil || d.Months != 0 || d.MS < shortest.Milliseconds() || d.MS > longest.Milliseconds() {
+		return diag.New(diag.Invalid, o.At, "changes are kept for 1m to 90d, not for %s", phrase.Short(o.Value)).
+			WithHint("write changes = 3d, or changes = none to record none")
+	}
+	opt.Changes.Keep = time.Duration(d.MS) * time.Millisecond
 	return nil
 }
 

@@ -37,13 +37,17 @@ func (s *Schema) HasEventFeeds() bool {
 	return false
 }
 
-// SegmentsAndEventFeeds returns the segments, and for each EventFeed a live segment that nobody is in. The slice is read only.
+// SegmentsAndEventFeeds returns the segments, and for each EventFeed and for Changes a live segment that nobody is in.
+// The slice is read only.
 func (s *Schema) SegmentsAndEventFeeds() []Segment {
 	all := slices.Clip(s.Segments) // so that appending copies
 	for i := range s.Events {
 		if ev := &s.Events[i]; ev.Feed.Given() {
 			all = append(all, Segment{ID: ev.ID.FeedID(), Name: ev.Name, Text: "FALSE", LiveSince: ev.Feed.Since})
 		}
+	}
+	if changes := s.Options.Changes; changes.Given() {
+		all = append(all, Segment{ID: DeletionsFeed, Name: "changes", Text: "FALSE", LiveSince: changes.Since})
 	}
 	return all
 }

@@ -408,6 +408,7 @@ type BaseOptions struct {
 	Frozen bool `json:",omitempty"`
 	// Lineage is zero unless the base was restored into a running cluster. Shards are not told.
 	Lineage Lineage `json:",omitzero"`
+	Changes Changes `json:",omitzero"`
 }
 
 // Schema is one version of one base's names and types. A published Schema is never changed: a change

@@ -1,6 +1,6 @@
 -- One of each kind of definition, and each option. The parameters are named as SHOW DEFINITIONS names them.
 -- The test puts the address of a server of its own in the place of the brokers'.
-CREATE BASE "a shop's ""base""" WITH (timezone = 'Europe/Warsaw', schema = strict, spread = 4, widen_to_text = false, quota = 500MB);
+CREATE BASE "a shop's ""base""" WITH (timezone = 'Europe/Warsaw', schema = strict, spread = 4, widen_to_text = false, changes = 3d, quota = 500MB);
 USE "a shop's ""base""";
 
 CREATE ATTRIBUTE email TEXT PERSONAL WITH (display_name = 'E-mail; it''s -- $x');

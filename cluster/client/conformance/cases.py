@@ -886,6 +886,38 @@ class Watch(Case):
         left = self.transition()
         self.assertEqual((left["transition"], left["cause"], left["initial"]), ("left", "write", False))
 
+    def test_later_segment_joins(self) -> None:
+        self.ask("UPSERT CONTACT 'a' SET n = 0")
+        self.do("watch_segments", position=None, fields=["n"])
+        self.assertEqual(list(self.do("next")["segments"].values()), ["s"])
+        self.ask("CREATE LIVE SEGMENT later AS n = 0")
+        member = self.transition()
+        self.assertEqual((member["segment"], member["contact"], member["initial"], member["fields"]), ("later", "a", True, {"n": "int:0"}))
+        self.assertEqual(self.do("next")["segments"][member["segment_key"]], "later")
+
+    def change(self) -> dict[str, Any]:
+        while (line := self.do("next_change"))["change"] == "progress":
+            pass
+        return line
+
+    def test_changes_through_faults(self) -> None:
+        self.ask(f"ALTER BASE {self.base} WITH (changes = 1d)", "CREATE EVENT sale (price DECIMAL(2)) KEEP 9d", "UPSERT CONTACT 'a' SET n = 1")
+        self.proxy.faults = [after_lines(2), refuse(503, BUSY), after_lines(2)]
+        self.do("watch_changes", tables=["contacts", "sale"], position="start")
+        first = self.change()
+        self.assertEqual((first["table"], first["contact"], first["initial"], first["rows"][0]["n"]), ("contacts", "a", True, "int:1"))
+        while not (mark := self.do("next_change"))["at"]:
+            pass
+        self.assertEqual(mark["expired"], ["sale"])
+        self.ask("TRACK sale FOR 'a' (price = 1.50)")
+        sale = self.change()
+        self.assertEqual((sale["change"], sale["key"], sale["rows"][0]["price"]), ("stored", first["key"], "decimal:1.50"))
+        self.assertRegex(sale["time"], r"^time:\d{13}$")
+        self.ask("MERGE CONTACT 'a' INTO 'b'")
+        while (line := self.change())["change"] != "merged":
+            pass
+        self.assertEqual((line["key"], line["into"], line["rows"]), (first["key"], "b", []))
+
     def test_no_line_is_lost_or_repeated_through_faults(self) -> None:
         self.ask(*(f"UPSERT CONTACT 'c{i}' SET n = 1" for i in range(8)))
         stopping = b'{"@error": {"code": "UNAVAILABLE", "message": "the server stops"}}\n'

@@ -57,6 +57,7 @@ class Driver:
     client: muster.Client
     writer: muster.Writer
     lines: Iterator[muster.WatchLine]
+    changes: Iterator[muster.ChangeLine]
     reported: list[muster.Rejection]
     notes: list[muster.Note]
 
@@ -90,6 +91,14 @@ class Driver:
                 return {"totals": self.writer.close(), "reported": self.reported, "notes": self.notes}
             case "watch":
                 self.lines = self.client.watch(**given)
+            case "watch_segments":
+                self.lines = self.client.watch_segments(**given)
+            case "watch_changes":
+                self.changes = self.client.watch_changes(**given)
+            case "next_change":
+                change = next(self.changes)
+                rows = [{name: tagged(v) for name, v in row.items()} for row in change.rows]
+                return {name: tagged(value) for name, value in vars(change).items()} | {"rows": rows, "expired": sorted(change.expired)}
             case "next":
                 line = next(self.lines)
                 return {name: tagged(value) for name, value in vars(line).items()} | {"fields": {name: tagged(v) for name, v in line.fields.items()}}

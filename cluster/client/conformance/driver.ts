@@ -1,6 +1,6 @@
 // Carries out the commands of the tests with the TypeScript client, in Node or in a browser. See harness.py.
 
-import { Client, Decimal, MusterError, quoteName, type ClientOptions, type Note, type Params, type Rejection, type ScriptParams, type WatchLine, type Writer } from "../ts/src/index.js";
+import { Client, Decimal, MusterError, quoteName, type ClientOptions, type Note, type Params, type Rejection, type ScriptParams, type ChangeLine, type WatchLine, type Writer } from "../ts/src/index.js";
 
 type Command =
   | ({ do: "client"; urls: string[]; prefer_first?: boolean; timeout?: number; silence?: number; retry_for?: number } & ClientOptions)
@@ -13,7 +13,9 @@ type Command =
   | { do: "writer"; table: string; batch_rows?: number; linger: number; callback?: boolean; params?: Record<string, string> }
   | { do: "add"; rows: object[] }
   | { do: "watch"; segments: string[]; position: string | null; fields: string[] }
-  | { do: "flush" | "close" | "next" };
+  | { do: "watch_segments"; position: string | null; fields: string[] }
+  | { do: "watch_changes"; tables: string[]; position: string | null }
+  | { do: "flush" | "close" | "next" | "next_change" };
 
 function mapValues(record: object, convert: (value: unknown) => unknown): object {
   return Object.fromEntries(Object.entries(record).map(([name, value]) => [name, convert(value)]));
@@ -40,6 +42,7 @@ function tagged(value: unknown): unknown {
 let client: Client;
 let writer: Writer;
 let lines: AsyncGenerator<WatchLine, void> | undefined;
+let changes: AsyncGenerator<ChangeLine, void> | undefined;
 const reported: Rejection[] = [];
 const notes: Note[] = [];
 
@@ -48,6 +51,7 @@ async function run(command: Command & { deadline?: number }): Promise<object | u
   switch (command.do) {
     case "client": {
       await lines?.return();
+      await changes?.return();
       const { urls, prefer_first, timeout, silence, retry_for } = command;
       const times = { timeoutMs: timeout && 1000 * timeout, silenceMs: silence && 1000 * silence, retryForMs: retry_for && 1000 * retry_for };
       client = new Client(urls, { ...command, ...times, preferFirst: prefer_first });
@@ -90,9 +94,22 @@ async function run(command: Command & { deadline?: number }): Promise<object | u
       await lines?.return();
       lines = client.watch(command.segments, command.position, { fields: command.fields });
       return;
+    case "watch_segments":
+      await lines?.return();
+      lines = client.watchSegments(command.position, { fields: command.fields });
+      return;
+    case "watch_changes":
+      changes = client.watchChanges(command.tables, command.position);
+      return;
+    case "next_change": {
+      const line = (await changes?.next())?.value;
+      if (line?.change === "progress") return { ...mapValues(line, tagged), expired: Object.keys(line.expired) };
+      return line ? { ...mapValues(line, tagged), rows: line.rows.map((row) => mapValues(row, tagged)) } : undefined;
+    }
     case "next": {
       const line = (await lines?.next())?.value;
-      return line ? { ...mapValues(line, tagged), fields: mapValues(line.transition === "progress" ? {} : line.fields, tagged) } : undefined;
+      if (line?.transition === "progress") return { ...mapValues(line, tagged), fields: {} };
+      return line ? { ...mapValues(line, tagged), segment_key: line.segmentKey, fields: mapValues(line.fields, tagged) } : undefined;
     }
   }
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 
 	"github.com/zeebo/xxh3"
+
+	"github.com/musterdb/muster/storage/schema"
 )
 
 // maxSpared bounds the erased ids that are kept in memory for readers.
@@ -34,7 +36,7 @@ func (f *Feed) Erase(idHashes []uint64) error {
 	if !f.erasable || f.closed {
 		return nil
 	}
-	e := eraser{idHashes: slices.Sorted(slices.Values(idHashes)), deleted: map[uint32]bool{}, spared: map[uint64][]byte{}, spareFrom: math.MaxInt64}
+	e := eraser{idHashes: slices.Sorted(slices.Values(idHashes)), deleted: map[uint32]bool{}, named: map[uint32]bool{}, spared: map[uint64][]byte{}, spareFrom: math.MaxInt64}
 	for r := range f.readers {
 		e.spareFrom = min(e.spareFrom, r.address)
 	}
@@ -172,6 +174,7 @@ func (e *eraser) eraseIn(stored []byte, blocks []block) (changed bool, _ error) 
 type eraser struct {
 	idHashes  []uint64        // ascending
 	deleted   map[uint32]bool // rows
+	named     map[uint32]bool // rows whose next deletion is of one of idHashes
 	spared    map[uint64][]byte
 	spareFrom int64 // the address of the slowest reader
 	decoder   decoder
@@ -186,6 +189,7 @@ type foundID struct {
 	number         uint64
 	row            uint32
 	deleted, moved bool
+	table          schema.SegmentID // see tableOfChange
 }
 
 // erase overwrites ids in the records of a block, and says whether there were any.
@@ -197,16 +201,19 @@ func (e *eraser) erase(b *block, records []byte) (erased bool, err error) {
 		if err := e.decoder.decode(&at, records, r); err != nil {
 			return false, err
 		}
-		e.found = append(e.found, foundID{r.ID, r.Event, offset, r.Number, r.Row, r.Deleted, len(r.Moves) > 0})
+		e.found = append(e.found, foundID{r.ID, r.Event, offset, r.Number, r.Row, r.Deleted, len(r.Moves) > 0, tableOfChange(r)})
 	}
 	for _, r := range slices.Backward(e.found) {
 		if r.deleted {
 			e.deleted[r.row] = true
+			e.named[r.row] = e.names(r.id)
 		}
-		if len(r.id) == 0 || !e.deleted[r.row] {
-			continue
+		// A change of rows has no id, but it has the time of an event.
+		if r.table > schema.DeletionsFeed && e.named[r.row] {
+			clear(r.event)
+			erased = true
 		}
-		if _, named := slices.BinarySearch(e.idHashes, HashID(r.id)); !named {
+		if len(r.id) == 0 || !e.deleted[r.row] || !e.names(r.id) {
 			continue
 		}
 		// Nobody waits to hear of a deleted contact's event, so its id is not spared.
@@ -214,9 +221,18 @@ func (e *eraser) erase(b *block, records []byte) (erased bool, err error) {
 			e.spared[r.number] = bytes.Clone(r.id)
 		}
 		clear(r.id)
-		clear(r.event) // it has hashes of the event's values
+		// The reference to an event has hashes of its values. That of a deletion has only the key, which consumers need.
+		if r.table != schema.DeletionsFeed {
+			clear(r.event)
+		}
 		records[r.offset] |= flagErased
 		erased = true
 	}
 	return erased, nil
+}
+
+// names says whether an id is one of those to be erased.
+func (e *eraser) names(id []byte) bool {
+	_, found := slices.BinarySearch(e.idHashes, HashID(id))
+	return found && len(id) > 0
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"time"
 	"weak"
 
 	"github.com/musterdb/muster/engine/incremental/transition"
@@ -75,6 +76,8 @@ type Feed struct {
 	readers   map[*Reader]struct{}
 	listings  []weak.Pointer[listing] // of backups that are copying the files
 	oldest    oldestStamp
+
+	keepChanges time.Duration
 
 	bySegment bool                        // old files are thinned; else they are dropped whole
 	thinned   []*thinFile                 // oldest first, without a gap up to blocks; replaced, never changed
@@ -147,8 +150,13 @@ func (f *Feed) add(c *transition.Contact, counted []transition.Move) (backlog bo
 	if c.Deleted {
 		f.deletions.note(c.ID, Moment{At: c.Stamp, After: f.end.number})
 	}
+	return f.grewTail(c.Stamp)
+}
+
+// grewTail follows the encoding of a record, and seals the tail if that has filled it. It returns what add does.
+func (f *Feed) grewTail(stamp int64) (backlog bool) {
 	f.tail.size = len(f.tail.records)
-	f.tail.newest = max(f.tail.newest, c.Stamp)
+	f.tail.newest = max(f.tail.newest, stamp)
 	if int64(f.tail.size) < min(maxBlockBytes, f.fileBytes) {
 		return false
 	}
@@ -167,7 +175,9 @@ func (f *Feed) seal() {
 		f.tail.file = f.tail.address
 	}
 	f.end = f.tail.start()
-	f.writeBlocks()
+	if len(f.blocks)-f.written() >= f.blocksAtOnce() {
+		f.writeBlocks()
+	}
 	if !f.bySegment {
 		f.expire(f.overdue(f.cfg.Keep))
 	}

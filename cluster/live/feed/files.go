@@ -40,8 +40,12 @@ func (f *Feed) writeBlocks() {
 	if f.cfg.Dir == "" {
 		return
 	}
-	for i := f.written(); i < len(f.blocks); i++ {
-		if err := f.writeBlock(&f.blocks[i]); err != nil {
+	for i := f.written(); i < len(f.blocks); {
+		end := i + 1
+		for end < min(len(f.blocks), i+f.blocksAtOnce()) && f.blocks[end].file == f.blocks[i].file {
+			end++
+		}
+		if err := f.writeRun(f.blocks[i:end]); err != nil {
 			if !f.failing {
 				f.cfg.Logger.Error("transitions cannot be written; if that lasts, all but the newest expire", "file", f.path(f.blocks[i].file), "err", err)
 			}
@@ -51,7 +55,9 @@ func (f *Feed) writeBlocks() {
 			}
 			return
 		}
-		f.blocks[i].records = nil
+		for ; i < end; i++ {
+			f.blocks[i].records = nil
+		}
 		f.failing = false
 	}
 }
@@ -63,8 +69,9 @@ func (f *Feed) Failing() bool {
 	return f.failing || f.retryAt != 0
 }
 
-// writeBlock opens the file each time, so that thousands of bases need no descriptors.
-func (f *Feed) writeBlock(b *block) error {
+// writeRun writes blocks that follow each other in one file. It opens that each time, so that thousands of bases need no descriptors.
+func (f *Feed) writeRun(blocks []block) error {
+	b, end := &blocks[0], blocks[len(blocks)-1].end()
 	if err := os.MkdirAll(f.cfg.Dir, 0o700); err != nil {
 		return err
 	}
@@ -72,11 +79,15 @@ func (f *Feed) writeBlock(b *block) error {
 	if err != nil {
 		return err
 	}
-	_, err = file.WriteAt(append(b.header(b.records), b.records...), b.address-b.file)
+	stored := make([]byte, 0, end-b.address)
+	for i := range blocks {
+		stored = append(append(stored, blocks[i].header(blocks[i].records)...), blocks[i].records...)
+	}
+	_, err = file.WriteAt(stored, b.address-b.file)
 	if err != nil {
 		// A partial block must not stay in the file: Erase would not find the ids in it.
 		err = errors.Join(err, file.Truncate(b.address-b.file))
-	} else if full := (b.end() - b.file) / writebackBytes * writebackBytes; full > b.address-b.file {
+	} else if full := (end - b.file) / writebackBytes * writebackBytes; full > b.address-b.file {
 		startWriteback(file, full)
 	}
 	return errors.Join(err, file.Close())

@@ -25,8 +25,9 @@ type claim struct {
 func (c *compaction) claims() map[schema.SegmentID]*claim {
 	all := map[schema.SegmentID]*claim{}
 	for i, t := range c.files {
+		keepsChanges := t.reaches(c.changesFrom)
 		for s, p := range t.parts {
-			if p.bytes == 0 {
+			if p.bytes == 0 || keepsChanges && s.OfChanges() {
 				continue
 			}
 			if all[s] == nil {

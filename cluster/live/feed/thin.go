@@ -126,7 +126,8 @@ type compaction struct {
 	since       int64                     // Feed.completeSince
 	live        map[schema.SegmentID]bool // the moves of other segments are dropped
 	unsent      Unsent
-	unsentKnown bool // if not, everything counts as unsent
+	unsentKnown bool  // if not, everything counts as unsent
+	changesFrom int64 // see Feed.changesKeptSince
 
 	changed bool  // files differs from the feed's list
 	unsaved int64 // bytes of new files that are only in memory
@@ -154,7 +155,7 @@ func (f *Feed) beginCompaction() *compaction {
 func (f *Feed) newCompaction(blocks int) *compaction {
 	return &compaction{
 		feed: f, losses: f.losses, files: slices.Clone(f.thinned), due: slices.Clone(f.blocks[:blocks]), after: *f.block(blocks),
-		since: f.completeSince, live: f.counts.segments(), unsentKnown: true,
+		since: f.completeSince, live: f.counts.segments(), unsentKnown: true, changesFrom: f.changesKeptSince(),
 	}
 }
 

@@ -7,7 +7,7 @@
 //  1. Attach: open each group's feed at the position's number, at the group's leader (attach.go). That is a local reader (leader.go), or
 //     a stream to a relay on another node (link.go, relay.go).
 //  2. Verify that the feeds have the history which the position was taken from, and not that of a restored backup (fingerprint.go).
-//  3. For FROM START, list the members, group by group and page by page (list.go).
+//  3. For FROM START, list the members, group by group and page by page (list.go). So for a segment that joins later (scope.go).
 //  4. On each Poll, fetch records from the other nodes, and merge all feeds by time (merge.go).
 //  5. When a leader changes, detach from all feeds, and begin again with step 1.
 //

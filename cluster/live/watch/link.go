@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"sync/atomic"
 
 	"github.com/musterdb/muster/cluster/live/feed"
@@ -161,6 +162,7 @@ func (f *remoteFeed) fields([]byte, feed.Moment, []schema.AttrID) ([]schema.Valu
 }
 
 func (f *remoteFeed) page(ctx context.Context, q *pageRequest) (*memberPage, error) {
+	q.Behind = len(f.link.feeds) - 1 - slices.Index(f.link.feeds, f)
 	f.link.send(&relayRequest{Page: q})
 	a, err := f.link.answer(ctx)
 	if err != nil {

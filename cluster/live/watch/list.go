@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/live/feed"
+	"github.com/musterdb/muster/engine/incremental"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -36,6 +37,9 @@ type pageRequest struct {
 	Row      int
 	Segments []schema.SegmentID
 	Fields   []schema.AttrID
+	// LiveSince, unless nil, is that of each of Segments. The catalog has a segment before the groups do.
+	LiveSince []int64
+	Behind    int // how many feeds the relay has opened after this one
 }
 
 // pageRow is a contact that is in at least one of the segments.
@@ -57,10 +61,10 @@ func hashOfSegments(segments []schema.SegmentID) uint32 {
 
 // list adds members to a batch, from one page at most. It may take several calls to finish a page.
 func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error) {
-	src := s.sources[len(s.sources)-1]
+	src := s.sources[s.at.listedGroup()]
 	// Take a page from a new snapshot, and stop the feed at that snapshot's number.
 	if s.page == nil {
-		s.page, err = src.reader.page(ctx, &pageRequest{s.at.listed.row(), s.segments, s.fields})
+		s.page, err = src.reader.page(ctx, &pageRequest{Row: s.at.listed.row(), Segments: s.toList, Fields: s.fields, LiveSince: s.liveSinceOfListed()})
 		if err != nil {
 			return err
 		}
@@ -70,7 +74,7 @@ func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error)
 	if err := s.fetch(ctx, src.index, false); err != nil {
 		return err
 	}
-	if done, err := s.merge(s.sources[src.index:], b); !done {
+	if done, err := s.merge(s.sources[src.index:src.index+1], b); !done {
 		return err
 	}
 	page := s.page
@@ -83,8 +87,10 @@ func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error)
 	src.limit = math.MaxUint64
 	switch {
 	case !page.Last:
-	case len(s.sources) == s.sch.Options.Spread:
-		s.at.listing = 0
+	case src.index+1 == s.sch.Options.Spread:
+		s.endListing()
+	case s.at.scope.isJoining():
+		s.at.scope.joinGroup++
 		s.at.listed = 0
 	default:
 		err = s.addSource(ctx)
@@ -95,11 +101,37 @@ func (s *Subscription) list(ctx context.Context, b *transitionBatch) (err error)
 	return err
 }
 
+// liveSinceOfListed returns pageRequest.LiveSince.
+func (s *Subscription) liveSinceOfListed() []int64 {
+	if s.kind == fixedSegments {
+		return nil
+	}
+	all := make([]int64, len(s.toList))
+	if s.kind == changedRows {
+		return slices.Repeat([]int64{s.sch.Options.Changes.Since}, len(all))
+	}
+	for i := range s.sch.Segments {
+		if place, isListed := slices.BinarySearch(s.toList, s.sch.Segments[i].ID); isListed {
+			all[place] = s.sch.Segments[i].LiveSince
+		}
+	}
+	return all
+}
+
+// hasYetToList says whether a row of the group that is being listed will be given as it is then, so that its moves are skipped.
+func (s *Subscription) hasYetToList(row uint32, segment schema.SegmentID) bool {
+	if s.at.listing == 0 || keyOfMember(row, segment) < s.at.listed {
+		return false
+	}
+	_, isListed := slices.BinarySearch(s.toList, segment)
+	return isListed
+}
+
 // emitPage adds the members of the page to a batch, until the batch is full.
 func (s *Subscription) emitPage(group int, b *transitionBatch) error {
 	for page := s.page; len(page.Rows) > 0; page.Rows = page.Rows[1:] {
 		r := page.Rows[0]
-		for i, segment := range s.segments {
+		for i, segment := range s.toList {
 			key := keyOfMember(r.Row, segment)
 			if key < s.at.listed || !hasRow(page.Members[i], r.Row) {
 				continue
@@ -124,6 +156,11 @@ func (s *Subscription) emitPage(group int, b *transitionBatch) error {
 
 // page copies the members from a row on out of a new snapshot, up to the end of the row's chunk or maxPageBytes of ids.
 func (f *localFeed) page(ctx context.Context, q *pageRequest) (*memberPage, error) {
+	for i, since := range q.LiveSince {
+		if s := f.group.State.Live(f.base); s != nil && s.Definitions().LiveSince(q.Segments[i]) != since {
+			return nil, errNotStarted
+		}
+	}
 	snapshot, number, err := f.snapshot()
 	if err != nil && f.feed.Closed() { // the replica has moved, or was replaced by an image
 		return nil, feed.ErrClosed
@@ -141,7 +178,7 @@ func (f *localFeed) page(ctx context.Context, q *pageRequest) (*memberPage, erro
 	chunk := row / schema.ChunkRows
 	inAny := make([]uint64, schema.ChunkRows/64)
 	for _, segment := range q.Segments {
-		members, err := snapshot.Members(ctx, segment, chunk)
+		members, err := membersOf(ctx, snapshot, segment, chunk)
 		if err != nil {
 			return nil, err
 		}
@@ -160,4 +197,15 @@ func (f *localFeed) page(ctx context.Context, q *pageRequest) (*memberPage, erro
 	page.End = keyOfMember(uint32(row), 0)
 	page.Last = row == view.Rows()
 	return page, nil
+}
+
+// membersOf returns the bits of a segment's members in a chunk. Any contact may have rows in a table.
+func membersOf(ctx context.Context, snapshot *incremental.Snapshot, segment schema.SegmentID, chunk int) ([]uint64, error) {
+	switch {
+	case segment == schema.DeletionsFeed:
+		return nil, nil
+	case segment.OfChanges():
+		return snapshot.View().Live(chunk), nil
+	}
+	return snapshot.Members(ctx, segment, chunk)
 }

@@ -105,8 +105,7 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 func (s *Subscription) seek(src *feedSource, b *transitionBatch) error {
 	for {
 		for i, m := range src.record.Moves {
-			// During a listing, the moves of members that are not listed yet are skipped: they will be listed as they are then.
-			if s.watches(m.Segment()) && (s.at.listing == 0 || keyOfMember(src.record.Row, m.Segment()) < s.at.listed) {
+			if s.watches(m.Segment()) && !s.hasYetToList(src.record.Row, m.Segment()) {
 				s.skipMoves(src, i)
 				return nil
 			}

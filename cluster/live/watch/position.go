@@ -4,7 +4,9 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"hash/crc32"
+	"slices"
 
+	"github.com/musterdb/muster/cluster/live/changes"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
@@ -13,6 +15,7 @@ import (
 const (
 	positionVersion = 1
 	branchedVersion = 2 // with Position.branch
+	scopedVersion   = 3 // with Position.branch and Position.scope
 	noHistory       = 0
 	maxPositionText = 512
 )
@@ -30,7 +33,8 @@ type Position struct {
 	groups  int                   // how many of numbers count: all of the base, or those that a listing has reached
 	numbers [schema.Groups]uint64 // of the next transition of each group
 	listing uint32                // 0, or a hash of the segments whose members are being listed
-	listed  memberKey             // during a listing: in the last of groups, the members with lower keys have been listed
+	listed  memberKey             // during a listing: in the group that is being listed, the members with lower keys have been listed
+	scope   scope
 }
 
 // memberKey orders the members of several segments in a shard: by row, then by segment.
@@ -44,6 +48,20 @@ func (k memberKey) row() int { return int(k >> 32) }
 
 // Listing says whether the position lies among the members of FROM START.
 func (p Position) Listing() bool { return p.listing != 0 }
+
+// listedGroup returns the group whose members are being listed. FROM START attaches each group when it reaches it. A join has them all.
+func (p *Position) listedGroup() int {
+	if p.scope.isJoining() {
+		return p.scope.joinGroup
+	}
+	return p.groups - 1
+}
+
+// Shape returns that of the tables of WATCH CHANGES. The subscription only carries it.
+func (p Position) Shape() changes.Shape { return p.scope.shape }
+
+// SetShape sets what Shape returns.
+func (p *Position) SetShape(shape changes.Shape) { p.scope.shape = shape }
 
 // NumberIn returns the number of the next transition in a group of the base, and false if a listing has not reached that.
 func (p Position) NumberIn(group int) (number uint64, reached bool) {
@@ -78,11 +96,17 @@ func (p Position) String() string { return string(p.Append(nil)) }
 
 // Append appends the position's text.
 func (p Position) Append(dst []byte) []byte {
-	b := append(make([]byte, 0, 128), positionVersion)
+	// The bytes are put together in the spare room of dst, behind the place of their text.
+	const mostBytes, mostText = 256, 344
+	dst = slices.Grow(dst, mostText+mostBytes)
+	b := append(dst[len(dst)+mostText:len(dst)+mostText], positionVersion)
 	b = binary.AppendUvarint(b, uint64(p.base))
 	b = binary.AppendVarint(b, p.liveSince)
 	b = binary.AppendUvarint(b, uint64(p.history))
-	if p.branch != 0 {
+	if p.scope.kind != fixedSegments {
+		b[0] = scopedVersion
+		b = p.scope.append(binary.AppendUvarint(b, uint64(p.branch)))
+	} else if p.branch != 0 {
 		b[0] = branchedVersion
 		b = binary.AppendUvarint(b, uint64(p.branch))
 	}
@@ -103,8 +127,11 @@ func ParsePosition(text string) (Position, error) {
 	d := section.NewDecoder(raw)
 	version := d.Byte()
 	p := Position{base: schema.BaseID(d.Uint32()), liveSince: d.Int(), history: d.Uint32()}
-	if version == branchedVersion {
+	if version >= branchedVersion {
 		p.branch = d.Uint32()
+	}
+	if version == scopedVersion {
+		p.scope = readScope(d)
 	}
 	p.groups = d.Count(schema.Groups)
 	for i := range p.groups {
@@ -115,7 +142,7 @@ func ParsePosition(text string) (Position, error) {
 		p.listed = memberKey(d.Uint())
 	}
 	// Encoding it again verifies the version, the checksum and the length at once.
-	if p.groups == 0 || p.String() != text {
+	if p.groups == 0 && p.scope.kind != allSegments || p.String() != text {
 		return Position{}, diag.New(diag.Invalid, diag.Span{}, "the text is not a position, or not all of one").
 			WithHint("copy the position from the last line that you have handled; FROM START begins with the members instead")
 	}
@@ -125,7 +152,7 @@ func ParsePosition(text string) (Position, error) {
 // positionExpired says why there is no exact way on from a position.
 func positionExpired(format string, args ...any) error {
 	return diag.New(diag.PositionExpired, diag.Span{}, format, args...).
-		WithHint("drop the members that you hold and begin again with FROM START, or leave out FROM to go on from now")
+		WithHint("drop the members or rows that you hold and begin again with FROM START, or leave out FROM to go on from now")
 }
 
 func otherHistory() error {

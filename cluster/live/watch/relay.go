@@ -34,7 +34,7 @@ type relayHello struct {
 	Segments []schema.SegmentID // ascending
 }
 
-// relayRequest opens a feed, asks for a page of the feed that was opened last, or else fetches records.
+// relayRequest opens a feed, asks for a page of one, or else fetches records.
 type relayRequest struct {
 	Open    *feedStart
 	Page    *pageRequest
@@ -169,7 +169,7 @@ func (r *relay) answer(ctx context.Context, q *relayRequest) (a *relayAnswer, er
 		r.cursors = append(r.cursors, c)
 		a.Feeds = []relayedRecords{{Records: []relayedRecord{c.progressRecord()}}}
 	case q.Page != nil:
-		a.Page, err = r.cursors[len(r.cursors)-1].pageWithFields(ctx, q.Page)
+		a.Page, err = r.cursors[len(r.cursors)-1-q.Page.Behind].pageWithFields(ctx, q.Page)
 	case q.Confirm:
 		a.Clock, err = r.local.confirm(ctx)
 	}

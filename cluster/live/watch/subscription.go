@@ -1,6 +1,7 @@
 package watch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -22,6 +23,34 @@ type Options struct {
 	From     *Position          // nil: from now on
 	Start    bool               // without From: the members come first
 	Fields   []schema.AttrID
+
+	// The others need version 15 of the cluster.
+
+	// Joins has those of Segments that are younger than From begin with their members.
+	Joins bool
+	// Hidden, unless nil, asks for all live segments instead of Segments, but for those that its result says are hidden.
+	Hidden func(*schema.Schema) func(schema.SegmentID) bool
+	// Tables asks for the records of their changes instead, and for those of schema.DeletionsFeed. Their members are all contacts.
+	// What Poll returns is then valid only until its next call.
+	Tables []schema.EventID
+}
+
+// scope returns the kind of a subscription, and the segments that it names, ascending.
+func (opt *Options) scope() (kind scopeKind, named []schema.SegmentID) {
+	named = slices.Clone(opt.Segments)
+	switch {
+	case opt.Hidden != nil:
+		kind = allSegments
+	case len(opt.Tables) > 0:
+		kind, named = changedRows, []schema.SegmentID{schema.DeletionsFeed}
+		for _, table := range opt.Tables {
+			named = append(named, table.ChangesID())
+		}
+	case opt.Joins:
+		kind = namedSegments
+	}
+	slices.Sort(named)
+	return kind, slices.Compact(named)
 }
 
 // Transition is one contact entering or leaving one live segment.
@@ -56,15 +85,20 @@ type Transition struct {
 type Subscription struct {
 	host     Host
 	sch      *schema.Schema
-	segments []schema.SegmentID // ascending
+	kind     scopeKind
+	hidden   func(*schema.Schema) func(schema.SegmentID) bool
+	named    []schema.SegmentID // ascending, like the next two
+	segments []schema.SegmentID // whose feeds are read
+	toList   []schema.SegmentID // those of them whose members a listing gives
 	fields   []schema.AttrID
 	at       Position // after all that was returned
 	clock    int64    // see CaughtUp
 	caughtUp bool
-	waited   bool    // Wait was called since the last Poll
-	ending   error   // a segment or the base is gone; it becomes err once the feeds are drained
-	err      error   // final
-	sleeper  sleeper // nil before the first Sleep
+	waited   bool         // Wait was called since the last Poll
+	ending   error        // a segment or the base is gone; it becomes err once the feeds are drained
+	err      error        // final
+	spare    []Transition // of the last Poll, for changedRows
+	sleeper  sleeper      // nil before the first Sleep
 
 	// While it is attached:
 	sources     []*feedSource // as many as at.groups
@@ -78,19 +112,32 @@ type Subscription struct {
 // Subscribe begins a subscription, which must be closed. ctx is for this call only.
 func Subscribe(ctx context.Context, host Host, sch *schema.Schema, opt Options) (*Subscription, error) {
 	s := &Subscription{
-		host: host, sch: sch, segments: slices.Compact(slices.Sorted(slices.Values(opt.Segments))), fields: slices.Clone(opt.Fields),
-		at: Position{base: sch.Base, liveSince: youngestLive(sch)}, local: leaderFeeds{host: host, base: sch.Base, wake: make(chan struct{}, 1)},
+		host: host, sch: sch, hidden: opt.Hidden, fields: slices.Clone(opt.Fields),
+		local: leaderFeeds{host: host, base: sch.Base, wake: make(chan struct{}, 1)},
 	}
-	s.local.segments = s.segments
+	s.kind, s.named = opt.scope()
+	if s.kind == allSegments {
+		// The position may come from a node that knew of younger segments.
+		host.RefreshCatalog(ctx)
+		s.sch = cmp.Or(s.newestSchema(), sch)
+	}
+	s.at = Position{base: sch.Base, scope: scope{kind: s.kind}}
+	s.at.setFrontier(frontierOf(s.sch))
 	err := s.stillLive(sch)
+	if err == nil && opt.From != nil {
+		err = s.resume(opt.From)
+	}
+	if err != nil {
+		return nil, s.explain(ctx, err)
+	}
+	s.followScope()
 	switch {
-	case err != nil:
 	case opt.From != nil:
-		err = s.resume(ctx, opt.From)
+		err = s.attachAtPosition(ctx)
+	case len(s.segments) == 0:
 	case opt.Start:
-		// A listing begins with the first group, and attaches the others as it reaches them.
-		s.at.listing = hashOfSegments(s.segments)
-		err = s.attach(ctx, 1)
+		s.at.listing = s.listingOf(s.toList)
+		err = s.attachAtPosition(ctx)
 	default:
 		err = s.attach(ctx, sch.Options.Spread)
 	}
@@ -98,6 +145,14 @@ func Subscribe(ctx context.Context, host Host, sch *schema.Schema, opt Options) 
 		return nil, s.explain(ctx, err)
 	}
 	return s, nil
+}
+
+// attachAtPosition opens the feeds of the position. A listing begins with the first group, and attaches the others as it reaches them.
+func (s *Subscription) attachAtPosition(ctx context.Context) error {
+	if len(s.segments) == 0 {
+		return nil
+	}
+	return s.attach(ctx, max(s.at.groups, 1))
 }
 
 // youngestLive returns the latest instant at which a segment of a schema became live.
@@ -109,24 +164,26 @@ func youngestLive(sch *schema.Schema) (since int64) {
 	return since
 }
 
-// resume checks that a position fits the base and the segments, and opens the feeds there.
-func (s *Subscription) resume(ctx context.Context, from *Position) error {
+// resume checks that a position fits the base and the segments, and adopts it.
+func (s *Subscription) resume(from *Position) error {
 	spread := s.sch.Options.Spread
-	if from.base != s.sch.Base || from.groups == 0 || from.groups > spread || from.listing == 0 && from.groups < spread {
+	hasAllGroups := from.listing == 0 || from.scope.isJoining()
+	isIdle := from.groups == 0 && s.kind == allSegments // there was no live segment
+	if from.base != s.sch.Base || from.groups > spread || !isIdle && (from.groups == 0 || hasAllGroups && from.groups < spread) {
 		return positionExpired("the position is not of the base %s, but of another one or of one that was dropped", phrase.Name(s.sch.Name))
 	}
-	segments := s.sch.SegmentsAndEventFeeds()
-	for i := range segments {
-		if seg := &segments[i]; s.watches(seg.ID) && seg.LiveSince > from.liveSince {
-			return positionExpired("the position is from before the segment %s became live", phrase.Name(seg.Name))
-		}
+	if err := s.checkScope(from); err != nil {
+		return err
 	}
-	if from.listing != 0 && from.listing != hashOfSegments(s.segments) {
-		return diag.New(diag.Invalid, diag.Span{}, "the position lies among the members that FROM START listed for other segments").
-			WithHint("name the same segments as then, or begin again with FROM START")
+	if from.scope.joinGroup >= spread {
+		return otherHistory()
 	}
 	s.at = *from
-	return s.attach(ctx, from.groups)
+	s.at.scope.kind = s.kind
+	if s.kind == fixedSegments {
+		s.at.scope = scope{}
+	}
+	return nil
 }
 
 func (s *Subscription) watches(segment schema.SegmentID) bool {
@@ -150,16 +207,27 @@ func (s *Subscription) Next(ctx context.Context, limit int) ([]Transition, error
 
 // Poll is Next without waiting for transitions. Its work is bounded, so it may return nothing though it has not caught up.
 func (s *Subscription) Poll(ctx context.Context, limit int) ([]Transition, error) {
+	before := s.sch
 	if s.err == nil {
 		s.followSchema()
 	}
-	if s.err != nil {
+	// The caller hears of other segments before their first transitions.
+	if s.err != nil || s.kind == allSegments && s.sch != before {
+		s.caughtUp = false
+		return nil, s.err
+	}
+	if len(s.segments) == 0 {
+		s.clock, s.caughtUp, s.err = s.host.Clock(), true, s.ending
 		return nil, s.err
 	}
 	b := transitionBatch{limit: max(limit, 1)}
+	if s.kind == changedRows {
+		b.transitions = s.spare[:0]
+		defer func() { s.spare = b.transitions }()
+	}
 	var err error
 	if s.sources == nil {
-		err = s.attach(ctx, s.at.groups)
+		err = s.attachAtPosition(ctx)
 	}
 	if err == nil {
 		err = s.read(ctx, &b)
@@ -171,6 +239,10 @@ func (s *Subscription) Poll(ctx context.Context, limit int) ([]Transition, error
 			err = nil
 		}
 	}
+	if err != nil && s.mayPass(ctx, err) {
+		s.detach()
+		err = nil
+	}
 	if err != nil && ctx.Err() == nil {
 		s.err = s.explain(ctx, err)
 	}
@@ -179,6 +251,24 @@ func (s *Subscription) Poll(ctx context.Context, limit int) ([]Transition, error
 		return b.transitions, nil
 	}
 	return nil, s.err
+}
+
+// mayPass says whether an error comes of a segment that is just being created or dropped, and waits a moment for that.
+func (s *Subscription) mayPass(ctx context.Context, err error) bool {
+	const pause = 20 * time.Millisecond
+	if s.kind == fixedSegments || s.ending != nil || ctx.Err() != nil {
+		return false
+	}
+	if known, ok := errors.AsType[*diag.Error](err); ok && known.Reason == errNotStarted.Reason {
+		time.Sleep(pause)
+		return true
+	}
+	if s.kind != allSegments {
+		return false
+	}
+	s.host.RefreshCatalog(ctx)
+	newest := s.newestSchema()
+	return newest != nil && newest.Version > s.sch.Version
 }
 
 // read fills a batch from sources that are open.
@@ -240,6 +330,13 @@ func (s *Subscription) Position() Position { return s.at }
 // Schema returns the base's as of the last Poll.
 func (s *Subscription) Schema() *schema.Schema { return s.sch }
 
+// RefreshSchema brings Schema up to date. Its error ends the subscription.
+func (s *Subscription) RefreshSchema(ctx context.Context) error {
+	s.host.RefreshCatalog(ctx)
+	s.followSchema()
+	return cmp.Or(s.err, s.ending, ctx.Err())
+}
+
 // Close ends the subscription.
 func (s *Subscription) Close() {
 	s.detach()
@@ -257,10 +354,14 @@ func (s *Subscription) followSchema() {
 		s.ending = diag.New(diag.Name, diag.Span{}, "the base %s was dropped", phrase.Name(s.sch.Name))
 	case sch.Version > s.sch.Version:
 		s.ending = s.stillLive(sch)
-		if s.ending == nil {
-			s.err = s.followFields(sch)
-			s.sch = sch
+		if s.ending != nil {
+			return
 		}
+		s.err = s.followFields(sch)
+		if s.err == nil && s.kind == allSegments {
+			s.err = s.followAll(sch)
+		}
+		s.sch = sch
 	}
 }
 
@@ -287,17 +388,28 @@ func (s *Subscription) newestSchema() *schema.Schema {
 
 // stillLive checks that all segments are live in a schema, and have been without a break.
 func (s *Subscription) stillLive(sch *schema.Schema) error {
+	if s.kind == changedRows {
+		if now := sch.Options.Changes; !now.Given() || now.Since != s.sch.Options.Changes.Since {
+			return diag.New(diag.Invalid, diag.Span{}, "the base %s stopped recording its changes", phrase.Name(sch.Name)).
+				WithHint("once it records them again, begin with FROM START")
+		}
+		return nil
+	}
+	isNamed := func(id schema.SegmentID) bool {
+		_, found := slices.BinarySearch(s.named, id)
+		return found
+	}
 	since := map[schema.SegmentID]int64{}
 	before, after := s.sch.SegmentsAndEventFeeds(), sch.SegmentsAndEventFeeds()
 	for i := range after {
-		if seg := &after[i]; s.watches(seg.ID) {
+		if seg := &after[i]; isNamed(seg.ID) {
 			since[seg.ID] = seg.LiveSince
 		}
 	}
 	for i := range before {
 		seg := &before[i]
 		switch now, exists := since[seg.ID]; {
-		case !s.watches(seg.ID):
+		case !isNamed(seg.ID):
 		case !exists:
 			return diag.New(diag.Name, diag.Span{}, "the segment %s was dropped", phrase.Name(seg.Name))
 		case now == 0 || now != seg.LiveSince:
@@ -305,7 +417,7 @@ func (s *Subscription) stillLive(sch *schema.Schema) error {
 				WithHint("once it is live again, begin with FROM START")
 		}
 	}
-	if len(since) < len(s.segments) {
+	if len(since) < len(s.named) {
 		return diag.New(diag.Name, diag.Span{}, "the segment was dropped")
 	}
 	return nil
@@ -318,6 +430,8 @@ func (s *Subscription) explain(ctx context.Context, err error) error {
 	switch {
 	case s.ending != nil:
 		return s.ending
+	case errors.Is(err, feed.ErrExpired) && s.kind == changedRows:
+		return positionExpired("the changes after the position are no longer kept")
 	case errors.Is(err, feed.ErrExpired):
 		return positionExpired("the transitions after the position are no longer kept")
 	case errors.Is(err, feed.ErrAhead):

@@ -60,7 +60,7 @@ var layers = []layer{
 		{"cluster/live", "cluster/live/contactsets", "cluster/live/fields"},
 		{"cluster/live/trigger"},
 		{"cluster/live/history", "cluster/live/guard", "cluster/live/trigger/requestform"},
-		{"cluster/live/feed", "cluster/live/eventref"},
+		{"cluster/live/feed", "cluster/live/eventref", "cluster/live/changes"},
 		{"cluster/transport/broker"},
 		{"cluster/webhook"},
 	}},

@@ -95,13 +95,17 @@ func (v *view) noteStalls(segments []string) error {
 
 func newView(stmt *ast.Watch, cfg Config) (*view, error) {
 	v := &view{Config: cfg, stmt: stmt, fields: bind.FieldNames(stmt.Columns())}
-	switch cfg.Format {
-	case "table":
+	switch ofChanges := len(stmt.Tables) > 0; {
+	case cfg.Format == "table" && ofChanges:
+		v.add = v.addChange
+	case cfg.Format == "table":
 		v.table = newTable(v)
 		v.add = v.table.add
-	case "json", "ndjson":
+	case cfg.Format == "json", cfg.Format == "ndjson":
 		v.add = func(line *client.WatchLine) { v.buffer.Write(line.JSON) }
-	case "csv":
+	case cfg.Format == "csv" && ofChanges:
+		v.add = v.beginCSVOfChanges()
+	case cfg.Format == "csv":
 		v.add = v.beginCSV()
 	default:
 		return nil, diag.New(diag.Invalid, diag.Span{}, "the answer of WATCH has no end, so it cannot be written as %s", cfg.Format).
@@ -110,13 +114,18 @@ func newView(stmt *ast.Watch, cfg Config) (*view, error) {
 	return v, nil
 }
 
-// beginCSV writes the line of names and returns what adds a transition.
-func (v *view) beginCSV() func(*client.WatchLine) {
+// csvWriter returns what adds a line of CSV.
+func (v *view) csvWriter() func(cells []string) {
 	out := csv.NewWriter(&v.buffer)
-	write := func(cells []string) {
+	return func(cells []string) {
 		_ = out.Write(cells) // a buffer takes everything
 		out.Flush()
 	}
+}
+
+// beginCSV writes the line of names and returns what adds a transition.
+func (v *view) beginCSV() func(*client.WatchLine) {
+	write := v.csvWriter()
 	write(v.columns())
 	return func(line *client.WatchLine) {
 		if line.Progress {

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/names"
 	"github.com/musterdb/muster/query/phrase"
@@ -435,6 +436,9 @@ func (x *Statement) describeBase(ctx context.Context, n ast.Name) error {
 		fact("timezone", sch.ZoneName()), fact("schema", sch.Options.Mode.String()), fact("widen_to_text", strconv.FormatBool(!sch.Options.KeepKinds)),
 		{"spread", nil, int64(sch.Options.Spread), nil}, {"contacts", nil, int64(contacts), nil},
 		{"attributes", nil, int64(len(sch.Attrs)), nil},
+	}
+	if changes := sch.Options.Changes; changes.Given() {
+		rows = append(rows, fact("changes", calendar.FormatDuration(changes.Keep.Milliseconds())))
 	}
 	for i := range sch.Events {
 		ev := &sch.Events[i]

@@ -25,6 +25,9 @@ func (s *script) base() {
 	if base.KeepKinds {
 		with.add("widen_to_text", "false")
 	}
+	if base.Changes.Given() {
+		with.add("changes", calendar.FormatDuration(base.Changes.Keep.Milliseconds()))
+	}
 	if base.Quota != 0 {
 		with.add("quota", fmt.Sprintf("%dMB", base.Quota>>20))
 	}

@@ -41,6 +41,14 @@ func MaskOf(sch *schema.Schema) *Mask {
 // Attribute says whether an attribute is hidden.
 func (m *Mask) Attribute(id schema.AttrID) bool { return m != nil && m.attrs[id] }
 
+// InTable says whether an attribute of schema.ContactsTable is hidden, or a property of another table.
+func (m *Mask) InTable(table schema.EventID, id uint32) bool {
+	if table == schema.ContactsTable {
+		return m.Attribute(schema.AttrID(id))
+	}
+	return m.Property(schema.PropID(id))
+}
+
 // Segment says whether the condition and the members of a segment are hidden, or a named value with that id.
 func (m *Mask) Segment(id schema.SegmentID) bool { return m != nil && m.segments[id] }
 

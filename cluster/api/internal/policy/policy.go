@@ -105,8 +105,9 @@ func (p Policy) MaySeeVersion(version *schema.Segment, sch *schema.Schema) bool 
 // Schema returns a schema as the caller may see it. It is for showing: nothing may be bound or written under it.
 func (p Policy) Schema(sch *schema.Schema) *schema.Schema {
 	shown := sch
-	if len(sch.Values) > 0 {
+	if len(sch.Values) > 0 || sch.Options.Changes != (schema.Changes{}) {
 		shown = sch.Clone()
+		shown.Options.Changes.Secret = [2]uint64{}
 	}
 	for d := range sch.Definitions() {
 		bare := p.Segment(d)

@@ -9,7 +9,7 @@ from ._errors import MusterError, Rejection, WriteError
 from ._query import quote_name
 from ._report import Note, Totals
 from ._result import Column, Result
-from ._watch import WatchLine
+from ._watch import ChangeLine, WatchLine
 from ._writer import Writer
 
-__all__ = ["Client", "Column", "MusterError", "Note", "Rejection", "Result", "Totals", "WatchLine", "WriteError", "Writer", "quote_name"]
+__all__ = ["ChangeLine", "Client", "Column", "MusterError", "Note", "Rejection", "Result", "Totals", "WatchLine", "WriteError", "Writer", "quote_name"]

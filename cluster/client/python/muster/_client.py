@@ -14,7 +14,7 @@ from ._script import run_script
 from ._servers import Server, authorization
 from ._session import Session
 from ._transport import Request, Transport
-from ._watch import WatchLine, follow
+from ._watch import ChangeLine, WatchLine, change_line, follow, watch_line
 from ._writer import Writer, log
 
 if TYPE_CHECKING:
@@ -127,7 +127,20 @@ class Client:
         After its first line it resumes for as long as it takes. It raises what does not pass, such as POSITION_EXPIRED.
         """
         query = urlencode({"segment": listed(segments), "field": listed(fields)}, doseq=True)
-        return follow(self._transport, f"{self._base_path()}/watch?{query}", position, self._silence)
+        return follow(self._transport, f"{self._base_path()}/watch?{query}", position, self._silence, watch_line)
+
+    def watch_segments(self, position: str | None = None, *, fields: Sequence[str] = ()) -> Generator[WatchLine]:
+        """Is watch for all live segments. One that is created later joins with its members."""
+        query = urlencode({"segments": "all", "field": listed(fields)}, doseq=True)
+        return follow(self._transport, f"{self._base_path()}/watch?{query}", position, self._silence, watch_line)
+
+    def watch_changes(self, tables: str | Sequence[str], position: str | None = None) -> Generator[ChangeLine]:
+        """Yields the changes of contacts and of types of events and objects, and progress marks. It connects and resumes as watch does.
+
+        position: that of the last line that was handled, "start" for all rows first, or None for what happens from then on.
+        """
+        query = urlencode({"changes": listed(tables)}, doseq=True)
+        return follow(self._transport, f"{self._base_path()}/watch?{query}", position, self._silence, change_line)
 
     def close(self) -> None:
         """Closes idle connections. It closes no writer and no watch."""

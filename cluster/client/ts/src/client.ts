@@ -7,7 +7,7 @@ import { authorization, isExposed, parseAddress, sender } from "./servers.js";
 import { Session } from "./session.js";
 import { Transport } from "./transport.js";
 import type { Value } from "./values.js";
-import { follow, type WatchLine, type WatchOptions } from "./watch.js";
+import { changeLine, follow, watchLine, type ChangeLine, type WatchLine, type WatchOptions } from "./watch.js";
 import { Writer, type WriterOptions } from "./writer.js";
 
 export interface ClientOptions {
@@ -93,10 +93,29 @@ export class Client {
    * @param position that of the last line that was handled, "start" for the members first, or none for what happens from then on
    */
   watch(segments: string | readonly string[], position?: string | null, options: WatchOptions = {}): AsyncGenerator<WatchLine, void> {
-    const query = new URLSearchParams();
-    for (const segment of [segments].flat()) query.append("segment", segment);
+    return this.#watchTransitions(new URLSearchParams([segments].flat().map((name) => ["segment", name])), position, options);
+  }
+
+  /** Is watch for all live segments. One that is created later joins with its members. */
+  watchSegments(position?: string | null, options: WatchOptions = {}): AsyncGenerator<WatchLine, void> {
+    return this.#watchTransitions(new URLSearchParams({ segments: "all" }), position, options);
+  }
+
+  /**
+   * Yields the changes of contacts and of types of events and objects, and progress marks. It connects and resumes as watch does.
+   *
+   * @param position that of the last line that was handled, "start" for all rows first, or none for what happens from then on
+   */
+  watchChanges(tables: string | readonly string[], position?: string | null, options: Pick<WatchOptions, "signal"> = {}): AsyncGenerator<ChangeLine, void> {
+    const query = new URLSearchParams([tables].flat().map((name) => ["changes", name]));
+    const path = `${this.#basePath()}/watch?${query.toString()}`;
+    return follow(this.#transport, { path, makeLine: changeLine }, position ?? "", this.#silenceMs, options.signal);
+  }
+
+  #watchTransitions(query: URLSearchParams, position: string | null | undefined, options: WatchOptions): AsyncGenerator<WatchLine, void> {
     for (const field of options.fields ?? []) query.append("field", field);
-    return follow(this.#transport, `${this.#basePath()}/watch?${query.toString()}`, position ?? "", this.#silenceMs, options.signal);
+    const path = `${this.#basePath()}/watch?${query.toString()}`;
+    return follow(this.#transport, { path, makeLine: watchLine }, position ?? "", this.#silenceMs, options.signal);
   }
 
   #basePath(): string {

@@ -7,5 +7,5 @@ export type { Note, Totals } from "./report.js";
 export type { Column, Copied, Result } from "./result.js";
 export type { ScriptParams } from "./script.js";
 export { Decimal, type Input, type Value } from "./values.js";
-export type { Progress, Transition, WatchLine, WatchOptions } from "./watch.js";
+export type { Change, ChangeLine, ChangeProgress, Progress, Transition, WatchLine, WatchOptions } from "./watch.js";
 export type { Writer, WriterOptions } from "./writer.js";

@@ -253,7 +253,7 @@ func (m *Machine) applyData(cmd *command.Command) (change.Result, error) {
 		return change.Result{}, catalog.ErrFrozen
 	}
 	l := m.Live(base)
-	if l != nil && l.Definitions() != nil && change.RowCount(ch) >= BulkRows {
+	if l != nil && l.Definitions().Tracks() && change.RowCount(ch) >= BulkRows {
 		defer m.cfg.BulkCores.take()()
 	}
 	var res change.Result

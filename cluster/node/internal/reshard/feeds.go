@@ -16,11 +16,11 @@ type feedHead struct {
 	record *feed.Record // nil at the end
 }
 
-// advance passes over the records that only tell of a gap.
+// advance passes over the records that only tell of a gap, and over changes of rows, since no watch goes on in another base.
 func (h *feedHead) advance() (err error) {
 	for {
 		h.record, err = h.reader.Next()
-		if h.record == nil || len(h.record.Moves) > 0 || h.record.Deleted {
+		if h.record == nil || len(h.record.Moves) > 0 && !h.record.IsChange() || h.record.Deleted {
 			return err
 		}
 	}

@@ -9,9 +9,11 @@ import (
 	"fmt"
 	"iter"
 	"log"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -35,7 +37,7 @@ type command struct {
 	BatchRows                                      int `json:"batch_rows"`
 	Callback                                       bool
 	Rows                                           []any
-	Segments, Fields                               []string
+	Segments, Fields, Tables                       []string
 }
 
 type driver struct {
@@ -44,6 +46,7 @@ type driver struct {
 	reported  []muster.Rejection
 	notes     []object
 	next      func() (muster.WatchLine, error, bool)
+	change    func() (muster.ChangeLine, error, bool)
 	stopWatch func()
 }
 
@@ -131,14 +134,35 @@ func (d *driver) run(ctx context.Context, c command) (reply object, err error) {
 	case "watch":
 		d.stopWatch()
 		d.next, d.stopWatch = iter.Pull2(d.client.Watch(ctx, c.Segments, c.Position, c.Fields...))
+	case "watch_segments":
+		d.stopWatch()
+		d.next, d.stopWatch = iter.Pull2(d.client.WatchSegments(ctx, c.Position, c.Fields...))
+	case "watch_changes":
+		d.stopWatch()
+		d.change, d.stopWatch = iter.Pull2(d.client.WatchChanges(ctx, c.Tables, c.Position))
+	case "next_change":
+		return d.nextChange()
 	case "next":
 		line, err, _ := d.next()
 		return object{
 			"transition": line.Transition, "position": line.Position, "segment": line.Segment, "contact": line.Contact,
 			"initial": line.Initial, "cause": line.Cause, "at": tagged(line.At), "fields": mapValues(line.Fields, tagged),
+			"segment_key": line.SegmentKey, "segments": line.Segments,
 		}, err
 	}
 	return reply, err
+}
+
+func (d *driver) nextChange() (object, error) {
+	line, err, _ := d.change()
+	rows := []object{}
+	for _, row := range line.Rows {
+		rows = append(rows, mapValues(row, tagged))
+	}
+	return object{
+		"change": line.Change, "table": line.Table, "key": line.Key, "contact": line.Contact, "initial": line.Initial, "into": line.Into,
+		"at": tagged(line.At), "time": tagged(line.Time), "rows": rows, "expired": slices.Sorted(maps.Keys(line.Expired)),
+	}, err
 }
 
 func (d *driver) query(ctx context.Context, c command) (object, error) {
