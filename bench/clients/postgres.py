@@ -115,6 +115,7 @@ def muster() -> Iterator[Settings]:
         users = [
             f"CREATE USER ann PASSWORD '{password}' ROLES export, ingest, erase ON shop",
             f"CREATE USER orm PASSWORD '{password}' ROLES export, ingest, erase ON shop WITH (commit_each_write = true, ignore_locks = true)",
+            f"CREATE USER dbt PASSWORD '{password}' ROLES read, define ON shop",
         ]
         for statement in [*MUSTER_SCHEMA, *users]:
             server.ask(statement)
@@ -256,6 +257,8 @@ def check_node_orm(library: str, settings: Settings) -> str:
 
 
 def check_dbt(settings: Settings) -> str:
+    if "IS_MUSTER" in settings:
+        settings = settings | {"PGUSER": "dbt"}
     with TemporaryDirectory(prefix="muster-dbt-") as folder:
         shutil.copytree(CLIENTS / "dbt", folder, dirs_exist_ok=True)
         own = settings | {"DBT_PROJECT_DIR": folder, "DBT_PROFILES_DIR": folder, "DO_NOT_TRACK": "1"}
