@@ -16,6 +16,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -199,7 +200,8 @@ func TestWatchWithoutMajority(t *testing.T) {
 		c.Isolate(leader)
 		resumed := make(chan error)
 		go func() {
-			_, err := c.Node(leader).Subscribe(t.Context(), sch, node.SubscribeOptions{From: &at})
+			big, _ := sch.Segment("big")
+			_, err := c.Node(leader).Subscribe(t.Context(), sch, node.SubscribeOptions{Segments: []schema.SegmentID{big.ID}, From: &at})
 			resumed <- err
 		}()
 		sub.Poll(t.Context(), 1)

@@ -51,8 +51,7 @@ func TestCopyOtherLetters(t *testing.T) {
 	s.is("SELECT contact, Sum FROM sale", "1,3.50")
 	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY store FROM '%s'", s.file("stores.csv", "Store Id,CITY\ns1,Oslo\n"))), `"Store Id" into store_id, CITY into city`)
 	more := s.file("more.csv", "store_id,city,note\ns2,Rome,x\n")
-	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY store FROM '%s'", more)), "no column note", "say which to take: (store_id = store_id, city = city)")
-	s.run(exitOK, fmt.Sprintf("COPY store FROM '%s' (store_id = store_id, city = city)", more))
+	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY store FROM '%s'", more)), "new of store: note TEXT")
 	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY store FROM '%s'", s.file("top.csv", "Details,Also,Where\nstore_id,city,x\ns2,Rome,x\n"))),
 		"its first line must name the columns", "WITH (header = N)")
 	// A first line with gaps is a heading, so the error is about the columns below it.

@@ -59,7 +59,7 @@ func TestCopyThings(t *testing.T) {
 
 	for path, want := range map[string]string{
 		"objects/pet":           `"objects":1`,
-		"lookups/store":         "there is no column contact",
+		"lookups/store":         `"new":[{"name":"contact"`,
 		"lists/au":              `"values":1`,
 		"lists/eu":              "there is a list eu already",
 		"lists/eu?replace=true": `"replaced":true`,

@@ -57,7 +57,7 @@ func TestFlowFollowsMergesAndChanges(t *testing.T) {
 	f.hasSent("a1")
 	f.do("MERGE CONTACT 'a' INTO 'b'; ALTER TRIGGER t SET (if_version = '" + version + "') THEN AFTER 1h WHERE (c.sku = 'hat') THEN AFTER 1d")
 	f.refuses("ALTER TRIGGER t SET (batch = 1, if_version = '"+version+"')", "was changed")
-	f.refuses("ALTER EVENT cart sku TYPE BOOL", "step 2")
+	f.refuses("ALTER EVENT cart sku TYPE BOOL", "the trigger t would not be valid with sku as BOOL")
 	f.pass(time.Hour)
 	f.hasSent("b1", "b2")
 	f.warns("ALTER TRIGGER t UNSET (steps)", "ends with step 1")
