@@ -47,7 +47,7 @@ func readsPast(stmt ast.Stmt) bool {
 	case *ast.ExplainContact, *ast.CopyTo, *ast.TrackContacts, *ast.Subscription:
 		return true
 	}
-	return takesDialect(stmt)
+	return takesDialect(stmt) && !ast.ChangesViews(stmt)
 }
 
 // checkRecordedHistory refuses a trigger whose recorded mails would inherit the values in the history of a PERSONAL attribute.

@@ -72,7 +72,9 @@ func (x campaignCaller) Find(name ast.Ident, mustExist bool) (campaign.Stored, e
 }
 
 func (x campaignCaller) Base(sch *schema.Schema) campaign.Base {
-	return campaign.Base{Node: x.node, Schema: sch, Options: x.bindOptions(sch), Bind: x.plan}
+	opt := x.bindOptions(sch)
+	opt.ReadsPast = true // an audience is found once, and must be what COUNT has shown
+	return campaign.Base{Node: x.node, Schema: sch, Options: opt, Bind: x.plan}
 }
 
 func (x campaignCaller) Mask(sch *schema.Schema) campaign.Mask { return x.policy(sch).Mask }

@@ -173,6 +173,9 @@ func (x *execution) putChannel(ctx context.Context, bound func(*schema.Schema) (
 		return err
 	}
 	defer x.unmarkGuardValues(ctx, sch)
+	if err := x.checkSilence(sch, c.silent, anyChoices); err != nil {
+		return err
+	}
 	// Another consent may move the contacts of live segments.
 	op, err := x.beginOperation(sch, 0, transition.Definition, write.Effects{Silent: c.silent})
 	if err != nil {

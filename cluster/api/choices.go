@@ -162,6 +162,9 @@ func undoChoices(ctx context.Context, x *execution, stmt *ast.DeleteEvents) erro
 	if err != nil {
 		return err
 	}
+	if err := x.checkSilence(sch, stmt.Silent, anyChoices); err != nil {
+		return err
+	}
 	record := consent.Of(x.node, sch)
 	if err := record.PrepareUndo(ctx); err != nil {
 		return err

@@ -56,9 +56,12 @@ func runUpload[Req, Result any](ctx context.Context, s *Session, u columnUpload,
 
 // beginFilling begins the operation of a request that makes a list or a static segment of rows. An operation counts the transitions that
 // its writes cause; see operation.go.
-func (s *Session) beginFilling(base string, effects write.Effects) (*operation, error) {
+func (s *Session) beginFilling(base, name string, effects write.Effects) (*operation, error) {
 	sch, err := s.node.Schema(base)
 	if err != nil {
+		return nil, err
+	}
+	if err := s.checkSilence(sch, effects.Silent, name); err != nil {
 		return nil, err
 	}
 	const newID = 0 // the operation draws its own

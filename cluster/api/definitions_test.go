@@ -113,7 +113,7 @@ var noDefinitions = strings.Fields(`
 	Attribute.ID Attribute.Form Property.ID Property.Form Column.Form EventType.ID EventType.IDProp EventType.IDAdded EventType.TimeForm
 	EventFeed.Since HistoryReach.Recorded HistoryReach.Known Table.ID Table.Building Table.Created
 	Segment.ID Segment.Attr Segment.Building Segment.Created Segment.LiveSince Segment.Author Segment.Type
-	Segment.Refreshed Segment.Failure Segment.Masked Segment.FirstAttr Schema.NextView View.ID View.Created ViewUse.Former
+	Segment.Refreshed Segment.Failure Segment.Masked Segment.Personal Segment.FirstAttr Schema.NextView View.ID View.Created ViewUse.Former
 	Segment.Attrs Segment.Events Segment.Props Segment.Uses Segment.Tables Segment.Rewrites Trigger.Rewrites SourceDefinition.Rewrites SourceDefinition.MappedAs
 
 	Trigger.ID Trigger.Base Trigger.Revision Trigger.Rewound Trigger.Erasures Trigger.Reason Trigger.Position Trigger.Outbox Trigger.Parked

@@ -61,6 +61,9 @@ func (s *Session) ingest(ctx context.Context, req intake.Request) (*intake.Resul
 	if err != nil {
 		return nil, err
 	}
+	if err := s.checkSilence(sch, req.Effects.Silent, anyRows); err != nil {
+		return nil, err
+	}
 	op, err := s.beginOperation(sch, req.OperationID(sch.OriginID()), transition.Write, req.Effects)
 	if err != nil {
 		return nil, err

@@ -49,7 +49,7 @@ func (s *Session) FillList(ctx context.Context, req ListRequest) (objects.ListRe
 func (s *Session) fillList(ctx context.Context, req ListRequest, r *tabular.Reader, q *runningStatement) (ListResult, error) {
 	stmt := &ast.CreateList{Name: ast.Ident{Name: req.List}, Replace: req.Replace}
 	rows := &listRows{Session: s, req: req, status: q}
-	op, err := s.beginFilling(req.Base, req.Effects)
+	op, err := s.beginFilling(req.Base, req.List, req.Effects)
 	if err != nil {
 		return ListResult{}, err
 	}

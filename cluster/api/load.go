@@ -37,6 +37,9 @@ func forBlocks[T any](ctx context.Context, s *Session, base string, silent, repl
 		if err != nil {
 			return none, err
 		}
+		if err := s.checkSilence(sch, silent, anyRows); err != nil {
+			return none, err
+		}
 		return do(ctx, sch)
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/musterdb/muster/cluster/api/internal/follow"
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/protocol"
@@ -33,6 +34,7 @@ func (x *execution) createValue(ctx context.Context, stmt *ast.CreateValue) erro
 		if err != nil {
 			return nil, err
 		}
+		follow.PinDefinition(ctx, v, now, x.bindOptions(now))
 		next := withSegment(now, v)
 		note = x.personalDefinitionNote(now, next)
 		return next, nil

@@ -30,8 +30,8 @@ type operation struct {
 	store  node.Store      // where the operation writes: the node, or dryRun
 	step   *node.Step      // nil in a dry run
 	dryRun *node.Rehearsal // records the changes, and replays them on copies of the shards; nil unless this is a dry run
-	// refreshes is the segment that it fills again from its own definition, or nil.
-	refreshes *schema.Segment
+
+	refreshes *refresh // that it is, or nil
 }
 
 // beginOperation returns an operation. The caller must call its end. With the id 0 it gets a random one.
@@ -131,6 +131,9 @@ func (x *execution) beginDefinition(options []ast.Option) (*operation, error) {
 	}
 	effects, err := write.EffectsOf(options)
 	if err != nil {
+		return nil, err
+	}
+	if err := x.checkSilence(sch, effects.Silent, definedName(x.tree.stmt)); err != nil {
 		return nil, err
 	}
 	return x.beginOperation(sch, 0, transition.Definition, effects)

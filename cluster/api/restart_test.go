@@ -76,7 +76,7 @@ func TestLeftoverIsDropped(t *testing.T) {
 
 // beginStatic makes a segment of the base shop that is yet to be filled.
 func beginStatic(ctx context.Context, s *Session, stmt *ast.CreateSegment) (*segmentBuilder, error) {
-	op, err := s.beginFilling("shop", write.Effects{})
+	op, err := s.beginFilling("shop", "", write.Effects{})
 	if err != nil {
 		return nil, err
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/api/internal/follow"
 	"github.com/musterdb/muster/cluster/api/internal/objects"
-	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/internal/writeback"
 	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/node"
@@ -93,6 +93,7 @@ func (x *execution) putSegment(ctx context.Context, name string, options []ast.O
 			return nil, err
 		}
 		seg.Author = x.name()
+		follow.PinDefinition(ctx, seg, now, x.bindOptions(now))
 		x.warnOfOlderTimes(seg, now)
 		next := withSegment(now, seg)
 		note = x.personalDefinitionNote(now, next)
@@ -196,15 +197,14 @@ func (b *segmentBuilder) begin(ctx context.Context, stmt *ast.CreateSegment, par
 	// The change ignores cancellation. Otherwise it could still take effect after this request has returned, with nobody to clean up.
 	b.sch, err = b.op.store.ChangeSchema(context.WithoutCancel(ctx), b.op.sch.Name, func(now *schema.Schema) (*schema.Schema, error) {
 		b.clock = b.node.Clock(now)
-		seg, err := write.CreateSegment(stmt, now, bind.Options{Clock: b.clock, Params: params, ReadCell: tabular.ReadCell, Tables: b.node.Tables(now)})
+		opt := bind.Options{Clock: b.clock, Params: params, ReadCell: tabular.ReadCell, Tables: b.node.Tables(now)}
+		seg, err := write.CreateSegment(stmt, now, opt)
 		if err != nil {
 			return nil, err
 		}
 		seg.Author = b.name()
-		seg.Masked = seg.Refreshes() && !b.policy(now).Roles.Has(auth.Personal)
-		if old := b.op.refreshes; old != nil {
-			seg.Created, seg.Author, seg.Views, seg.Rewrites = old.Created, old.Author, old.Views, old.Rewrites
-			seg.FirstAttr = cmp.Or(old.FirstAttr, old.Attr)
+		if seg.Refreshes() {
+			b.prepareRefresh(ctx, seg, now, opt)
 		}
 		// The build is registered before the schema shows it, or another statement would drop it as a leftover. This function runs again
 		// after a conflict, so the former attempt's key is removed first.
@@ -297,8 +297,8 @@ func (b *segmentBuilder) makeVisible(ctx context.Context, key segmentKey) (err e
 }
 
 func (b *segmentBuilder) checkVersion(now *schema.Schema) error {
-	if old := b.op.refreshes; old != nil {
-		return checkRefreshed(old, now)
+	if r := b.op.refreshes; r != nil {
+		return r.check(b.node.Catalog(), now)
 	}
 	return write.CheckVersion(b.stmt.Name, b.stmt.Replace, b.stmt.Options, now)
 }
@@ -370,6 +370,13 @@ func (x *execution) fillByCondition(ctx context.Context, b *segmentBuilder, wher
 	x.clock = b.clock
 	opt := bind.Options{Clock: b.clock, Params: x.req.Params, ReadCell: tabular.ReadCell, Tables: x.node.Tables(b.sch), Budget: budgetOf(x.planning)}
 	opt.ReadsPast = true
+	if b.seg.Refreshes() { // a base without contacts has no past, and must take the definitions of a dump
+		stats, err := x.node.Stats(ctx, b.sch)
+		if err != nil {
+			return node.Written{}, err
+		}
+		opt.ReadsPast = stats.Contacts > 0
+	}
 	if x.req.WarnOfDifferences {
 		opt.Differs = x.warnOfDifference
 	}
@@ -480,6 +487,9 @@ func (x *execution) alterSegment(ctx context.Context, stmt *ast.AlterSegment) er
 func (x *execution) alterSegmentWith(ctx context.Context, options []ast.Option, sch *schema.Schema, p *write.SegmentMembers, how change.Op) error {
 	effects, err := write.EffectsOf(options)
 	if err != nil {
+		return err
+	}
+	if err := x.checkSilence(sch, effects.Silent, p.Segment.Name); err != nil {
 		return err
 	}
 	op, err := x.beginOperation(sch, 0, transition.Write, effects)

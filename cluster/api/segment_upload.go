@@ -60,7 +60,7 @@ func (s *Session) fillSegment(ctx context.Context, req SegmentRequest, r *tabula
 	if err != nil {
 		return SegmentResult{}, err
 	}
-	op, err := s.beginFilling(req.Base, req.Effects)
+	op, err := s.beginFilling(req.Base, req.Segment, req.Effects)
 	if err != nil {
 		return SegmentResult{}, err
 	}

@@ -85,7 +85,7 @@ func TestStaticSegmentChecksItsVersionAfterFilling(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	op, err := s.beginFilling("shop", write.Effects{})
+	op, err := s.beginFilling("shop", "", write.Effects{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -172,7 +172,7 @@ type Request struct {
 	EarlierViews   []ViewStatement
 	OnlyTriesViews bool
 
-	refreshes *schema.Segment // which the statement defines again
+	refreshes *refresh // that the statement is, or nil
 }
 
 // Stats describe a statement that has ended.

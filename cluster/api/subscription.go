@@ -45,6 +45,9 @@ func (x *execution) subscription(ctx context.Context, stmt *ast.Subscription) er
 	if err != nil {
 		return err
 	}
+	if err := x.checkSilence(sch, s.Effects.Silent, anyChoices); err != nil {
+		return err
+	}
 	switch {
 	case s.Effects.DryRun && !stmt.Subscribe:
 		return x.dryRunOfUnsubscribe(ctx, stmt, s, sch)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/apache/arrow/go/v17/arrow"
 
+	"github.com/musterdb/muster/cluster/api/internal/follow"
 	"github.com/musterdb/muster/cluster/api/internal/policy"
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/cluster/marketing/consent"
@@ -48,10 +49,13 @@ func changeViews(ctx context.Context, x *execution) error {
 	}
 	var change write.ViewChange
 	if x.req.OnlyTriesViews {
+		if slices.ContainsFunc(viewOptions(x.tree.stmt), write.IsEffect) {
+			return diag.New(diag.Invalid, diag.Span{}, "dry_run and triggers are about one statement, and cannot wait for COMMIT").WithHint("send it outside of BEGIN")
+		}
 		change, err = x.editViews(sch)
 		return x.confirm(err, "%s", change.Message)
 	}
-	op, err := x.beginDefinition(nil)
+	op, err := x.beginDefinition(viewOptions(x.tree.stmt))
 	if err != nil {
 		return err
 	}
@@ -61,10 +65,20 @@ func changeViews(ctx context.Context, x *execution) error {
 	})
 	got, err := op.end(ctx, err)
 	x.told.Triggers = got
+	if op.effects.DryRun {
+		return x.confirm(err, "dry run: %s%s", change.Message, got.Text(true))
+	}
 	if err == nil {
 		err = consent.Of(x.node, sch).AfterDefinitions(ctx)
 	}
 	return x.confirm(err, "%s%s", change.Message, got.Text(false))
+}
+
+func viewOptions(stmt ast.Stmt) []ast.Option {
+	if s, creates := stmt.(*ast.CreateView); creates {
+		return s.Options
+	}
+	return nil
 }
 
 // editViews returns what the earlier statements of the request's transaction and its own make of a schema.
@@ -100,6 +114,8 @@ func editView(x *execution, sch *schema.Schema) (change write.ViewChange, err er
 			if err == nil {
 				_, err = x.columnsOf(x.planning, s.Query, sch, opt)
 			}
+			created, _ := change.Next.View(s.Name.Name)
+			follow.PinView(x.planning, created, sch, opt)
 		}
 	case *ast.DropView:
 		change, err = write.DropView(s, sch)

@@ -253,3 +253,20 @@ func (c *Catalog) advanceLoad(in *LoadChange) (Result, error) {
 	c.dropOldTraces()
 	return Result{Load: next}, nil
 }
+
+// LoadsOf returns the producer of the newest COPY into a base, and how many blocks each of the unfinished ones has announced.
+func (c *Catalog) LoadsOf(base schema.BaseID) (newest uint64, unfinished map[uint64]int) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	unfinished = map[uint64]int{}
+	for key, l := range c.st.Loads {
+		if l.Base != base || l.Blank() || strings.HasPrefix(key, BatchPrefix) {
+			continue
+		}
+		newest = max(newest, l.Producer)
+		if l.CutOff() {
+			unfinished[l.Producer] = len(l.Hashes)
+		}
+	}
+	return newest, unfinished
+}

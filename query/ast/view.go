@@ -3,7 +3,7 @@ package ast
 // OptionDialect is the option by which CREATE VIEW has another dialect than its request.
 const OptionDialect = "dialect"
 
-// CreateView is CREATE [OR REPLACE] VIEW [IF NOT EXISTS] name [(column, …)] [WITH (dialect = name)] AS SELECT ….
+// CreateView is CREATE [OR REPLACE] VIEW [IF NOT EXISTS] name [(column, …)] [WITH (options)] AS SELECT ….
 type CreateView struct {
 	Base    *Ident `ast:"optional"` // of base.public.name
 	Name    Ident

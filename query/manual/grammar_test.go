@@ -194,7 +194,7 @@ func TestGrammarIsTheParsers(t *testing.T) {
 			continue
 		}
 		// The grammar is that of Muster's dialect.
-		if strings.Contains(text, "( dialect = postgresql )") {
+		if strings.Contains(text, "( dialect = postgresql ") {
 			continue
 		}
 		if twoWindows.MatchString(text) {

@@ -98,19 +98,13 @@ type viewOptionsHook struct{ L []ast.Option }
 
 func (h *viewOptionsHook) Parse(toks *lexer.PeekingLexer) error {
 	return read(toks, &h.L, func(p *parser) ([]ast.Option, error) {
-		open := spanOf(p.tok)
-		if err := p.needPunct("(", " and the option dialect after WITH"); err != nil {
-			return nil, err
+		options, err := p.bracketedOptions(append([]string{ast.OptionDialect}, ast.DefinitionOptions...))
+		for _, o := range options {
+			if _, isKnown := ast.DialectNamed(o.Value); o.Key.Name == ast.OptionDialect && !isKnown {
+				return nil, syntax(o.At, "there is no such dialect").hint("write dialect = postgresql or dialect = muster")
+			}
 		}
-		o, err := p.option()
-		if err != nil {
-			return nil, err
-		}
-		o.Key.Name = strings.ToLower(o.Key.Name)
-		if _, isKnown := ast.DialectNamed(o.Value); o.Key.Name != ast.OptionDialect || !isKnown {
-			return nil, syntax(o.At, "the only option of a view is its dialect").hint("write dialect = postgresql or dialect = muster")
-		}
-		return []ast.Option{o}, p.close(")", open)
+		return options, err
 	})
 }
 
@@ -153,9 +147,9 @@ func (s scannedText) isAboutView() bool {
 // dialectOfView returns the dialect that a CREATE VIEW names in its options, and otherwise that of its request.
 func (s scannedText) dialectOfView(asked ast.Dialect) ast.Dialect {
 	is := s.has
-	for i := 0; i+4 < len(s.tokens) && !is(i, "AS"); i++ {
-		if is(i, "WITH") && is(i+1, "(") && is(i+2, ast.OptionDialect) && is(i+3, "=") {
-			named, _ := ast.DialectNamed(strings.Trim(s.spelling(i+4), `'"`))
+	for i := 0; i+2 < len(s.tokens) && !is(i, "AS"); i++ {
+		if is(i, ast.OptionDialect) && is(i+1, "=") {
+			named, _ := ast.DialectNamed(strings.Trim(s.spelling(i+2), `'"`))
 			return named
 		}
 	}

@@ -16,7 +16,7 @@ func (p *printer) createView(s *ast.CreateView) {
 	p.withOptions(s.Options)
 	p.WriteString(" AS ")
 	for _, o := range s.Options {
-		p.postgres = strings.EqualFold(o.Value, ast.PostgreSQL.String())
+		p.postgres = p.postgres || o.Key.Name == ast.OptionDialect && strings.EqualFold(o.Value, ast.PostgreSQL.String())
 	}
 	p.sel(s.Query)
 }

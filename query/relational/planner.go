@@ -38,6 +38,7 @@ type planner struct {
 	boundNodes int            // see maxBoundNodes
 	countsRows bool           // the statement has a count(t.*)
 	asWritten  bool           // no subselect is flattened; see CheckDropped
+	resolved   *Resolution    // nil unless Resolve is running
 	unread     *error         // if not nil, it gets the first mistake in a name of WITH that nothing reads
 
 	tableNames     map[string]int         // see countTableNames

@@ -89,6 +89,9 @@ func (sc *scope) hasTable(name string) bool {
 // Has says whether a name is a column.
 func (sc *scope) Has(n *ast.Name) bool {
 	ref, _ := sc.find(n)
+	if ref == nil {
+		sc.noteName(n, nil)
+	}
 	return ref != nil
 }
 
@@ -100,6 +103,7 @@ func (sc *scope) Column(n *ast.Name) (_ plan.Expr, outer bool, _ error) {
 			WithHint("if that of the changed row is meant, write %s.%s", phrase.Name(changed), phrase.Expr(n))
 	}
 	if ref != nil {
+		sc.noteName(n, in)
 		return in.valueOf(ref), in != sc, nil
 	}
 	if found := in.matches(n); len(found) > 1 {

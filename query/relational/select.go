@@ -31,6 +31,11 @@ func (p *planner) subselect(s *ast.Select, env environment) (relation, error) {
 	if namesOuterTable(s, env) || isNested && p.asWritten {
 		return p.translate(s, env)
 	}
+	if p.resolved != nil {
+		if r, err := p.translate(s, env); err == nil {
+			return r, nil
+		}
+	}
 	opt := p.opt
 	opt.Params = bind.UsedParameters(&alone, opt.Params)
 	q, choice, err := Choose(&alone, func() (*plan.Query, error) { return bind.Query(&alone, p.sch, opt) })

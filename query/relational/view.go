@@ -78,10 +78,10 @@ func checkWritten(ctx context.Context, text string, sch *schema.Schema, opt bind
 	return err
 }
 
-// CheckEdit refuses an edit of a schema that takes away what a view or a text with subqueries needs, or gives a table the name of a
-// view. These texts are bound at each use, so the catalog does not know what they name.
+// CheckEdit refuses an edit of a schema that takes away what a view or a text with subqueries needs, gives a table the name of a
+// view, or has a channel wait for a refresh. These texts are bound at each use, so the catalog does not know what they name.
 func CheckEdit(ctx context.Context, now, next *schema.Schema, opt bind.Options) error {
-	if err := CheckNamesOfViews(next); err != nil || !losesNames(now, next) {
+	if err := cmp.Or(CheckNamesOfViews(next), checkChannels(next)); err != nil || !losesNames(now, next) {
 		return err
 	}
 	for i := range next.Views {
@@ -147,6 +147,17 @@ func CheckNamesOfViews(sch *schema.Schema) error {
 		if isEvent || slices.ContainsFunc(sch.Tables, func(t schema.Table) bool { return t.Name == v.Name }) {
 			return diag.New(diag.Exists, diag.Span{}, "%s is a view, which holds no data, and views and tables share their names", phrase.Name(v.Name)).
 				WithHint("choose another name, or rename the view")
+		}
+	}
+	return nil
+}
+
+// checkChannels refuses a schema in which a channel would learn of an opt-out or a new address only with a refresh.
+func checkChannels(sch *schema.Schema) error {
+	for _, ch := range sch.Channels {
+		if late := sch.RefreshedBy(ch.ID); late != nil {
+			return diag.New(diag.Conflict, diag.Span{}, "the channel %s would depend on %s, which is refreshed at an interval, and could mail people after their opt-out",
+				phrase.Name(ch.Name), phrase.Name(late[0].Name)).WithHint("give the channel a condition that is always up to date, such as a plain or a live segment")
 		}
 	}
 	return nil

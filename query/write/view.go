@@ -68,10 +68,16 @@ func checkView(s *ast.CreateView, v *schema.View, sch *schema.Schema) error {
 			WithHint("keep many values in a list or a look-up")
 	case len(bind.Parameters(s)) > 0 || len(ast.TreeParams(s)) > 0:
 		return diag.New(diag.Invalid, s.QueryAt, "a view cannot have parameters").WithHint("write the values out, or filter in the statement that reads the view")
+	case slices.ContainsFunc(ast.Selects(s), func(q *ast.Select) bool { return joinsNaturally(q.Input()) }):
+		return diag.New(diag.Invalid, s.QueryAt, "a view cannot have a NATURAL JOIN, since a new column would change it").WithHint("name the columns, with USING")
 	case slices.ContainsFunc(views.WithTheirs(v.Reads, sch), isItself):
 		return diag.New(diag.Invalid, s.Name.At, "the view %s would read itself", phrase.Name(v.Name)).WithHint("give this view another name")
 	}
 	return cmp.Or(names.CheckBase(s.Base, sch.Name), checkViewName(s.Name, sch))
+}
+
+func joinsNaturally(s *ast.Source) bool {
+	return s != nil && s.Join != nil && (s.Join.Natural || joinsNaturally(s.Join.Left) || joinsNaturally(s.Join.Right))
 }
 
 func checkViewName(n ast.Ident, sch *schema.Schema) error {

@@ -312,10 +312,11 @@ type Segment struct {
 	// Refresh is how often the boundaries of a live segment's ranks and populations are renewed, or a static one is filled again, ms.
 	Refresh int64 `json:",omitempty"`
 	// Refreshed is when a segment that Refreshes was last filled, ms. Failure says why a later attempt has failed. Masked says that its
-	// author lacked the role personal, and so does each refresh.
+	// author lacked the role personal, and so does each refresh. Personal says that its members follow from PERSONAL values.
 	Refreshed int64  `json:",omitempty"`
 	Failure   string `json:",omitempty"`
 	Masked    bool   `json:",omitempty"`
+	Personal  bool   `json:",omitempty"`
 	// FirstAttr is the Attr that it had before its first refresh. Each gives it another one, but no other version.
 	FirstAttr AttrID `json:",omitempty"`
 	// Views are those that its conditions name. Text and Parts are then derived from Written, which has one text for each, unless the

@@ -99,7 +99,7 @@ func (s *Schema) PersonalDefinitions() map[SegmentID]bool {
 	for grown := len(attrs) > 0; grown; {
 		grown = false
 		for d := range s.Definitions() {
-			if !found[d.ID] && (slices.ContainsFunc(d.Attrs, personalAttr) || slices.ContainsFunc(d.Props, personalProp) || slices.ContainsFunc(d.Uses, personalDefinition)) {
+			if !found[d.ID] && (d.Personal || slices.ContainsFunc(d.Attrs, personalAttr) || slices.ContainsFunc(d.Props, personalProp) || slices.ContainsFunc(d.Uses, personalDefinition)) {
 				found[d.ID] = true
 				grown = true
 			}

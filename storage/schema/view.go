@@ -42,6 +42,30 @@ func (s *Schema) View(name string) (*View, bool) {
 // Refreshes says whether the segment is a static one that is filled again from its Text at an interval.
 func (s *Segment) Refreshes() bool { return s.Static() && s.Refresh != 0 }
 
+// RefreshedBy returns the segments that refresh among a definition and those that it uses, to any depth. One that is being built
+// counts in the place of the one that it will replace.
+func (s *Schema) RefreshedBy(id SegmentID) (found []*Segment) {
+	var all []*Segment
+	for i := range s.Segments {
+		if s.Segments[i].Refreshes() {
+			all = append(all, &s.Segments[i])
+		}
+	}
+	seen := map[SegmentID]bool{}
+	for left := []SegmentID{id}; len(left) > 0 && all != nil; left = left[1:] {
+		d, exists := s.Definition(left[0])
+		if !exists || seen[d.ID] {
+			continue
+		}
+		seen[d.ID] = true
+		left = append(left, d.Uses...)
+		if i := slices.IndexFunc(all, func(g *Segment) bool { return d.Static() && g.Name == d.Name }); i >= 0 {
+			found = append(found, all[i])
+		}
+	}
+	return found
+}
+
 // MissingView returns the name of a view that a definition reads and the schema lacks, or "".
 func (s *Schema) MissingView(d *Segment) string {
 	for _, use := range d.Views {

@@ -43,7 +43,7 @@ func (b Base) Query(text string) (*plan.Query, error) {
 
 // WithoutParameters returns the options under which generated statements are bound.
 func (b Base) WithoutParameters() bind.Options {
-	return bind.Options{Clock: b.Options.Clock, Tables: b.Options.Tables, PastRetention: true}
+	return bind.Options{Clock: b.Options.Clock, Tables: b.Options.Tables, PastRetention: true, ReadsPast: b.Options.ReadsPast}
 }
 
 // Rows returns the answer to a generated statement, which must be short.

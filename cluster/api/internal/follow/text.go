@@ -90,6 +90,9 @@ func (e *editor) text(f form, text string) string {
 		follow = e.retyped
 	}
 	rewritten, err := follow(f, text)
+	if err == nil {
+		rewritten, err = e.inTransitions(rewritten)
+	}
 	if err == nil && len(rewritten) > max(len(text), schema.MaxSegmentText) {
 		err = diag.New(diag.Limit, diag.Span{}, "%s would be longer than %d bytes", e.owner, schema.MaxSegmentText).WithHint("shorten it first, with %s", e.statement)
 	}
@@ -126,6 +129,7 @@ type bound struct {
 	start   int // of the text in the query
 	tree    ast.Stmt
 	dialect ast.Dialect
+	options bind.Options
 	plan    relational.Statement
 	types   map[ast.Span]plan.Type
 }
@@ -145,6 +149,16 @@ func (e *editor) bind(s side, f form, text string) (b bound, err error) {
 func (e *editor) bindTree(s side, b bound) (_ bound, err error) {
 	opt := s.opt
 	opt.Dialect = b.dialect
+	if count, isCount := b.tree.(*ast.Count); isCount && e.segment != nil && e.segment.Static() { // as it is filled
+		where, inDialect, err := bind.InItsDialect(ast.Bare(count.Where), opt)
+		if err != nil {
+			return b, err
+		}
+		if inDialect.Dialect != opt.Dialect {
+			b.tree, opt = &ast.Count{Where: where}, inDialect
+		}
+	}
+	b.options = opt
 	if e.retyping != nil {
 		b.types = map[ast.Span]plan.Type{}
 		opt.Types = b.types

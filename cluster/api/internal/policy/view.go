@@ -5,6 +5,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/auth"
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/query/views"
@@ -42,7 +43,21 @@ func (m *Mask) CheckView(name ast.Ident) error {
 		return nil
 	}
 	c := checker{Mask: m}
+	hasStar, namesByPlace := false, false
 	for _, v := range views.WithTheirs([]string{name.Name}, m.sch) {
+		words := views.Words(v.Text)
+		for _, word := range words {
+			c.note(m.CheckHistory(word))
+		}
+		if q, err := views.Parse(v); err == nil {
+			all := ast.Selects(q)
+			readsContacts := slices.Contains(words, bind.ContactsTable) || slices.Contains(words, ast.SegmentsSchema)
+			listsAll := func(q *ast.Select) bool {
+				return slices.ContainsFunc(q.Items, func(item ast.Item) bool { return item.Star })
+			}
+			hasStar = hasStar || readsContacts && slices.ContainsFunc(all, listsAll)
+			namesByPlace = namesByPlace || v.Columns != nil || slices.ContainsFunc(all, namesColumnsByPlace)
+		}
 		c.walkView(v, func(x ast.Expr) bool {
 			if total, ok := x.(*ast.Aggregate); ok && total.Argument() != nil {
 				x = total.Argument()
@@ -55,10 +70,18 @@ func (m *Mask) CheckView(name ast.Ident) error {
 			return c.expression(x)
 		})
 	}
-	if c.err != nil {
+	if c.err != nil || hasStar && namesByPlace { // a hidden attribute may have any name then
 		return hiddenView(name)
 	}
 	return nil
+}
+
+func namesColumnsByPlace(q *ast.Select) bool {
+	return q.Compound != nil || renamesColumns(q.Input()) || slices.ContainsFunc(q.With, func(named ast.NamedSelect) bool { return named.Columns != nil })
+}
+
+func renamesColumns(s *ast.Source) bool {
+	return s != nil && (s.Columns != nil || s.Join != nil && (renamesColumns(s.Join.Left) || renamesColumns(s.Join.Right)))
 }
 
 func hiddenView(name ast.Ident) error {
