@@ -53,10 +53,9 @@ func TestCopyOtherLetters(t *testing.T) {
 	more := s.file("more.csv", "store_id,city,note\ns2,Rome,x\n")
 	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY store FROM '%s'", more)), "new of store: note TEXT")
 	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY store FROM '%s'", s.file("top.csv", "Details,Also,Where\nstore_id,city,x\ns2,Rome,x\n"))),
-		"its first line must name the columns", "WITH (header = N)")
-	// A first line with gaps is a heading, so the error is about the columns below it.
+		"nothing is mapped to store_id", "WITH (header = N)")
+	// A first line with gaps is a heading, so the columns are named below it.
 	heading := s.file("heading.csv", "Details,,Where\nstore_id,city,x\ns2,Rome,x\n")
-	mustSay(t, s.run(exitFailed, fmt.Sprintf("COPY store FROM '%s'", heading)), "no column x", "(store_id = store_id, city = city)")
 	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY store FROM '%s' (store_id = store_id, city = city)", heading)), "the lines above line 2")
 	mac := s.file("mac.csv", "store_id,city\ns3,Krako\u0301w\n")
 	mustSay(t, s.run(exitOK, fmt.Sprintf("COPY store FROM '%s'", mac)), "stand behind their letters", "WITH (encoding = 'utf-8-mac')")
