@@ -48,7 +48,7 @@ var strangeSeconds = map[string]string{
 	"SHOW COLUMNS": "write SHOW ATTRIBUTES, or DESCRIBE and the name of an event", "SHOW DATABASES": "write SHOW BASES",
 	"SHOW PROCESSLIST": "write SHOW QUERIES", "SHOW SEGMENT": "write DESCRIBE SEGMENT name, or SHOW SEGMENTS",
 	"CREATE TABLE":        "write CREATE EVENT name (property type, …) for what contacts do, CREATE LOOKUP name (column type, …) KEY sku for products and the like, or CREATE ATTRIBUTE name type",
-	"CREATE MATERIALIZED": "a view holds no data: write CREATE VIEW, or CREATE STATIC SEGMENT name AS condition REFRESH EVERY 1h",
+	"CREATE MATERIALIZED": "a view holds no data: write CREATE VIEW, or CREATE STATIC SEGMENT name AS condition REFRESH EVERY 1h", //nolint:misspell // a keyword of SQL
 	"SHOW VIEW":           "write DESCRIBE VIEW name, or SHOW VIEWS", "CREATE DATABASE": "write CREATE BASE name",
 	"CREATE INDEX": "there are no indexes to create: every attribute can be asked", "CREATE UNIQUE": "there are no indexes to create: every attribute can be asked",
 	"CREATE COLUMN": "write CREATE ATTRIBUTE name type", "ALTER TABLE": "write CREATE ATTRIBUTE name type, DROP ATTRIBUTE name or ALTER EVENT name …",
