@@ -248,6 +248,7 @@ func (s *Shard) foldedAssignments(upserts []*upsertStep) (all []assignments) {
 		for k := range st.cols {
 			if u := &st.cols[k]; byAttr[u.attr] == nil && (u.history != 0 || !u.members && slices.Contains(u.src.Ops, change.OpAdd)) {
 				byAttr[u.attr] = &draftColumn{of: u, stored: s.AttrChunks(u.attr), places: make(map[uint32]int, len(st.rows))}
+				byAttr[u.attr].values = make([]schema.Value, 0, len(st.rows))
 				drafts = append(drafts, byAttr[u.attr])
 			}
 		}
