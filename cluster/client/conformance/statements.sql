@@ -26,6 +26,7 @@ TRACK purchase FOR contacts WHERE TRUE ID 'gift' (amount = 0) AGAIN;
 DELETE FROM purchase WHERE amount = 0;
 UPSERT OBJECT pet 'p' FOR 'a' (species = 'cat');
 DELETE OBJECT pet 'p' FOR 'a';
+ALTER LOOKUP store ADD (floors INT);
 UPSERT LOOKUP store 's' (city = 'Porto');
 DELETE LOOKUP store 's';
 MERGE CONTACT 'c' INTO 'b';

@@ -89,10 +89,10 @@ def parse_line(text: bytes) -> dict[str, Any]:
     if "@error" in line:
         error = server_error(line["@error"], 200)
         raise TemporaryError(error) if error.code == "UNAVAILABLE" else error
-    line = line.get("@progress", line)
-    if "position" not in line:
+    members: dict[str, Any] = line.get("@progress", line)
+    if "position" not in members:
         raise MusterError("BAD_ANSWER", f"a line is not of a watch: {text[:200]!r}", status=200)
-    return line
+    return members
 
 
 def instant(line: dict[str, Any], name: str) -> datetime | None:
