@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/live/fields"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/query/bind"
@@ -196,17 +197,24 @@ func TestLiveSegmentOfValuesOfNoEvents(t *testing.T) {
 
 func TestWatchKeepsATransitionFromTheNextHolderOfItsID(t *testing.T) {
 	t.Parallel()
-	f := newTriggered(t)
-	f.do("CREATE ATTRIBUTE city TEXT; CREATE LIVE SEGMENT big AS age > 100")
+	f := newClocked(t)
+	f.do("CREATE ATTRIBUTE city TEXT; CREATE EVENT visit; CREATE LIVE SEGMENT big AS age > 100")
 	sch, _ := f.node.Schema("shop")
 	big, _ := sch.Segment("big")
+	visit, _ := sch.Event("visit")
 	city, _ := sch.Attr("city")
 	watch, err := f.node.Subscribe(t.Context(), sch, node.SubscribeOptions{Segments: []schema.SegmentID{big.ID}, Fields: []schema.AttrID{city.ID}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer watch.Close()
-	f.do("UPSERT CONTACT 'x' SET age = 101, city = 'Oslo'; DELETE CONTACT 'x'; UPSERT CONTACT 'x' SET age = 102, city = 'Rome'")
+	f.do("UPSERT CONTACT 'x' SET age = 101, city = 'Oslo'; TRACK visit FOR 'x'; DELETE CONTACT 'x'")
+	// The clock stands still, and the sweep frees the row. So the next holder has the same id, row and millisecond.
+	fixture.Await(t, "the sweep", func() bool {
+		stats, err := f.node.Stats(t.Context(), sch)
+		return err == nil && stats.Events[visit.ID] == 0
+	})
+	f.do("UPSERT CONTACT 'x' SET age = 102, city = 'Rome'")
 	transitions, err := watch.Poll(t.Context(), 10)
 	if err != nil {
 		t.Fatal(err)

@@ -131,6 +131,7 @@ func (s *Subscription) hasYetToList(row uint32, segment schema.SegmentID) bool {
 func (s *Subscription) emitPage(group int, b *transitionBatch) error {
 	for page := s.page; len(page.Rows) > 0; page.Rows = page.Rows[1:] {
 		r := page.Rows[0]
+		before := len(b.transitions)
 		for i, segment := range s.toList {
 			key := keyOfMember(r.Row, segment)
 			if key < s.at.listed || !hasRow(page.Members[i], r.Row) {
@@ -143,7 +144,7 @@ func (s *Subscription) emitPage(group int, b *transitionBatch) error {
 			if page.Fields != nil {
 				t.Fields = page.Fields[len(page.Fields)-len(page.Rows)]
 			}
-			if err := s.readContact(&t, page.IDs[r.IDBegin:r.IDEnd], b); err != nil {
+			if err := s.readContact(&t, page.IDs[r.IDBegin:r.IDEnd], len(b.transitions) > before, b); err != nil {
 				return err
 			}
 			s.at.listed = key + 1

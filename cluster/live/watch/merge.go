@@ -64,6 +64,7 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 			return false, err
 		}
 	}
+	var last *feedSource // of the batch's last transition, while that transition's record has more moves
 	for !b.full() {
 		var oldest *feedSource
 		for _, src := range sources {
@@ -87,15 +88,19 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 		t.KeyOffset = r.KeyOffset
 		t.Event = eventref.Ref(r.Event)
 		b.bytes += len(r.Event)
-		if err := s.readContact(&t, r.ID, b); err != nil {
+		if err := s.readContact(&t, r.ID, oldest == last, b); err != nil {
 			return false, err
 		}
 		// The position moves only after the fields were read, so that an error there loses no transition.
 		s.skipMoves(oldest, 1)
 		t.Position = s.at
 		b.transitions = append(b.transitions, t)
+		records := b.records
 		if err := s.seek(oldest, b); err != nil {
 			return false, err
+		}
+		if last = oldest; b.records != records {
+			last = nil
 		}
 	}
 	return false, nil
@@ -143,11 +148,11 @@ func (s *Subscription) advance(src *feedSource, number uint64) {
 	s.at.branch = s.fingerprint.branch
 }
 
-// readContact sets the contact of the batch's next transition, and reads its fields unless it has them. Consecutive transitions of one
-// contact share both. The row tells a deleted contact from the next one with its id: it is not reused within a millisecond.
-func (s *Subscription) readContact(t *Transition, id []byte, b *transitionBatch) (err error) {
-	isSame := func(last *Transition) bool { return last.Contact == string(id) && last.Row == t.Row && last.At == t.At }
-	if n := len(b.transitions); n > 0 && isSame(&b.transitions[n-1]) {
+// readContact sets the contact of the batch's next transition, and reads its fields unless it has them. The transitions of one record
+// or listed row share both. Nothing else shows that two are of one contact: the next holder of an id may get the same row in the same
+// millisecond.
+func (s *Subscription) readContact(t *Transition, id []byte, sharesLast bool, b *transitionBatch) (err error) {
+	if n := len(b.transitions); sharesLast {
 		t.Contact = b.transitions[n-1].Contact
 		t.Fields = b.transitions[n-1].Fields
 	} else {
