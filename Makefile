@@ -112,7 +112,7 @@ test: export MUSTER_QUICK ?= 1
 test:             ## runs the short tests; MUSTER_QUICK=0 for as many rounds as the gate has
 	@tested=$$($(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' $(PKGS)) && \
 	$(call if_quick,tested=$$(echo "$$tested" | sed '/clustertest.chaos$$/d') &&) \
-	GOGC=300 $(call if_quick,TMPDIR="$$(sh .ci/scratch)") \
+	GOGC=300 TMPDIR="$$(sh .ci/scratch)" \
 	$(GO) test $(RARE_GC) $(call if_quick,-tags quick) -short -vet=off -timeout 30m $(addprefix -p ,$(TEST_JOBS)) $(TEST_FLAGS) $$tested
 
 test-cases:       ## runs make test without cached results, and prints each test's verdict and seeds, sorted; two runs must print the same
