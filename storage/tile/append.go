@@ -436,6 +436,9 @@ func (tx *Tx) appendRun(d *draft, slot int, run arrivals) {
 	h := tx.mutable(d, slot)
 	if sp, fits := h.require(d.info, run); !fits {
 		g := tx.relayout(d.info, h, sp)
+		if h.n >= openBitsAt {
+			g.flags |= flagOpenBits
+		}
 		tx.replace(d, slot, g)
 		h = g
 	}
@@ -480,8 +483,8 @@ func (h *header) require(info *typeInfo, run arrivals) (spec, bool) {
 	need := int(h.n) + len(run.events)
 	sp := spec{span: h.span, k: h.k, cap: int(h.cap), res: h.resw > 0 || run.haveRest(h.k), ids: h.has(flagIDs) || run.haveIDs()}
 	fits := need <= sp.cap && !h.has(flagPacked) && !areWider && sp.res == (h.resw > 0) && sp.ids == h.has(flagIDs)
-	if fits && h.n&63 != 0 && !h.has(flagOwnMem) { // the word that the next bit goes to can be seen by readers
-		fits = !slices.ContainsFunc(vectors, func(l vector) bool { return l.width == widthBits || l.flags&vectorNulls != 0 })
+	if fits && !h.hidesNextBit() {
+		fits = !slices.ContainsFunc(vectors, func(l vector) bool { return l.hasBits() })
 	}
 	if fits {
 		copy(h.vectorList(), vectors)

@@ -51,6 +51,7 @@ const (
 	flagMerged               // Settle made its span, so it is split only at splitMergedAt
 	flagPacked               // its vectors are packed where that pays
 	flagUnsorted             // some event is earlier than the one before it (timeorder.go)
+	flagOpenBits             // the last word of its bits may have those of later events (bits.go)
 
 	storedFlags = flagIDs | flagMerged | flagPacked // those that an image has
 )
@@ -276,14 +277,6 @@ func (h *header) alias(l *vector, p *propInfo, c *column.Chunk, allocate func(wo
 func (l *vector) alias(p *propInfo, c *column.Chunk, n int, values, valid []uint64) {
 	c.Alias(column.Alias{Type: p.typ, Dict: p.texts, Sets: p.sets, Len: n, Width: int(l.width), Base: l.base,
 		Lo: l.publishedMin(p.typ.Kind), Hi: l.max, Values: unsafe.Pointer(unsafe.SliceData(values)), Valid: valid})
-}
-
-// validity returns the bits of the values that are not null, or nil if the vector has none.
-func (h *header) validity(l *vector) []uint64 {
-	if l.flags&vectorNulls == 0 {
-		return nil
-	}
-	return h.words(l.voff)[:(h.n+63)/64]
 }
 
 func (h *header) start() int64 { return int64(h.span) << minK * 1000 }

@@ -35,7 +35,7 @@ func (c *cells) load(h *header, l *vector, sel []uint32) {
 	}
 	loadValues(c.v, h.unpacked(l, c.unpacked.allocate), l.width, sel)
 	if l.flags&vectorNulls != 0 {
-		loadBits(c.ok, h.words(l.voff), sel)
+		loadBits(c.ok, h.validity(l), sel)
 	} else {
 		for i := range c.ok {
 			c.ok[i] = 1
@@ -92,8 +92,7 @@ func loadValues(dst, words []uint64, width uint8, sel []uint32) {
 	}
 }
 
-// store writes cells from event `at` on. The block's memory there must belong to the writer, bits below
-// `at` in the same word included.
+// store writes cells from event `at` on. The block's memory there must belong to the writer; see hidesNextBit.
 func (c *cells) store(h *header, l *vector, at int) {
 	end := at + len(c.v)
 	off := int(l.off) * 8
@@ -111,25 +110,6 @@ func (c *cells) store(h *header, l *vector, at int) {
 	}
 	if l.flags&vectorNulls != 0 {
 		storeBits(h.words(l.voff), at, c.ok)
-	}
-}
-
-// storeBits writes bits from place `at` on and clears the rest of the last word.
-func storeBits[T uint8 | uint64](words []uint64, at int, src []T) {
-	if len(src) == 0 {
-		return
-	}
-	w := words[at>>6] & (1<<(at&63) - 1)
-	for i, v := range src {
-		p := at + i
-		w |= uint64(v&1) << (p & 63)
-		if p&63 == 63 {
-			words[p>>6] = w
-			w = 0
-		}
-	}
-	if end := at + len(src); end&63 != 0 {
-		words[end>>6] = w
 	}
 }
 

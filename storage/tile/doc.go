@@ -26,7 +26,7 @@
 // All changes go through a Tx of the one writer. Preparing writes only memory that no reader looks at:
 // the tails of blocks beyond their published length, or new allocations. Commit swaps pointers, adds to
 // lifetime counters and frees what was replaced; it cannot fail. Published headers and the memory below
-// their length never change, so a pin needs to copy the lists of tiles only; slab.Arena keeps the memory
+// their length (down to the bit: bits.go) never change, so a pin needs to copy the lists of tiles only; slab.Arena keeps the memory
 // that a pin can see until its release.
 //
 // The total order of a contact's events is time, event type, arrival. Events are appended to a block as they arrive, and Settle

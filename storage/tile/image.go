@@ -172,10 +172,12 @@ func (w *imageWriter) writeVector(h *header, l *vector, slot int) {
 	if l.packed > 0 {
 		w.u32(l.packed)
 	}
-	raw(w, h.vectorBytes(l))
-	if l.flags&vectorNulls != 0 {
-		raw(w, h.words(l.voff)[:(h.n+63)/64])
+	if l.width == widthBits {
+		raw(w, h.bits(l.off))
+	} else {
+		raw(w, h.vectorBytes(l))
 	}
+	raw(w, h.validity(l))
 }
 
 // vectorBytes returns the memory of a vector's values.

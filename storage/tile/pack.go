@@ -27,6 +27,8 @@ func (h *header) unpacked(l *vector, allocate func(words int) []uint64) []uint64
 		return h.packedArray(l).Unpack(allocate)
 	case l.width == 0:
 		return nil
+	case l.width == widthBits:
+		return h.bits(l.off)
 	}
 	return sliceAt[uint64](h, int(l.off)*8, (l.bytesFor(int(h.n))+7)/8)
 }

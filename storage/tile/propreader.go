@@ -91,7 +91,3 @@ func (r *PropReader) at(i int) (*column.Chunk, int) {
 	}
 	return &r.chunk, 0
 }
-
-func (h *header) isNull(l *vector, i int) bool {
-	return l.flags&vectorNulls != 0 && h.words(l.voff)[i>>6]>>(i&63)&1 == 0
-}

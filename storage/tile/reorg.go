@@ -44,7 +44,11 @@ func (tx *Tx) take(g *header, src source) {
 	} else {
 		g.takeTimes(at, h.times(&scr.times), sel.events)
 	}
-	g.noteOrder(at)
+	if at == 0 && src.sel == nil {
+		g.flags |= h.flags & flagUnsorted
+	} else {
+		g.noteOrder(at)
+	}
 	if ids := g.ids(); ids != nil {
 		if from := h.ids(); from != nil {
 			copySelected(ids[at:], from, sel)
