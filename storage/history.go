@@ -131,11 +131,19 @@ func gathered[T any](all []T, places []int) []T {
 func (s *Shard) oldValues(prop schema.Property, stored []column.AttrChunk, rows []uint32) change.Column {
 	out := change.NewColumn(uint32(prop.ID), prop.Type)
 	out.Reserve(len(rows))
+	var buffer column.TextBuffer
 	for _, row := range rows {
-		if c, place := s.livingCell(stored, row); c != nil {
-			out.AppendValue(c.Value(place))
-		} else {
+		switch c, place := s.livingCell(stored, row); {
+		case c == nil:
 			out.AppendValue(schema.Value{})
+		case prop.Type.Kind == schema.KindText:
+			out.Ops = append(out.Ops, change.OpSet)
+			out.Texts.Append(c.TextIn(&buffer, place))
+		case isWhole(prop.Type):
+			out.Ops = append(out.Ops, change.OpSet)
+			out.Ints = append(out.Ints, c.Int(place))
+		default:
+			out.AppendValue(c.Value(place))
 		}
 	}
 	if !slices.Contains(out.Ops, change.OpNull) {
@@ -205,16 +213,50 @@ func (s *Shard) idsOfWritten(rows []uint32, upserts []*upsertStep) (ids change.S
 // assignmentsOf returns what some steps store in the attributes that have a history.
 func (s *Shard) assignmentsOf(upserts []*upsertStep) (all []assignments) {
 	only := upserts[0]
-	removes := func(u upsertColumn) bool { return u.history != 0 && slices.Contains(u.src.Ops, change.OpRemove) }
-	if len(upserts) > 1 || only.byRow || slices.ContainsFunc(only.cols, removes) || hasRepeats(only.rows) {
+	if len(upserts) > 1 || hasRepeats(only.rows) {
 		return s.foldedAssignments(upserts)
 	}
 	for _, u := range only.cols {
+		values, ok := u.src, true
+		if !u.members && (slices.Contains(u.src.Ops, change.OpAdd) || slices.Contains(u.src.Ops, change.OpRemove)) {
+			values, ok = s.wholeSums(u.src, only.rows)
+		}
+		if !ok {
+			return s.foldedAssignments(upserts)
+		}
 		if u.history != 0 {
-			all = append(all, assignments{u.history, only.rows, u.src})
+			all = append(all, assignments{u.history, only.rows, values})
 		}
 	}
 	return all
+}
+
+// isWhole says whether a change has the values of a type in Column.Ints.
+func isWhole(t schema.Type) bool {
+	return t.Kind != schema.KindFloat && t.Kind != schema.KindText && t.Kind != schema.KindSet
+}
+
+// wholeSums returns a column that sets what another one adds up to in different rows. ok is false unless all are whole numbers that fit.
+func (s *Shard) wholeSums(terms *change.Column, rows []uint32) (_ *change.Column, ok bool) {
+	if !isWhole(terms.Type) {
+		return nil, false
+	}
+	sums := &change.Column{ID: terms.ID, Type: terms.Type, Ops: slices.Clone(terms.Ops), Ints: slices.Clone(terms.Ints)}
+	stored := s.AttrChunks(schema.AttrID(terms.ID))
+	for i, row := range rows {
+		if sums.Ops[i] != change.OpAdd {
+			continue
+		}
+		sums.Ops[i] = change.OpSet
+		if c, place := s.livingCell(stored, row); c != nil {
+			was := c.Int(place)
+			if overflows(was, sums.Ints[i]) {
+				return nil, false
+			}
+			sums.Ints[i] += was
+		}
+	}
+	return sums, true
 }
 
 func hasRepeats(rows []uint32) bool {

@@ -80,12 +80,13 @@ func drawCell(random *rand.Rand, kind schema.Kind, mayAdd bool) (change.Op, sche
 func drawUpsert(random *rand.Rand, sch *schema.Schema, contacts int) *change.Upsert {
 	part := &change.Upsert{Stamp: 1000, Existing: random.IntN(5) == 0} // all changes are within one millisecond
 	mayAdd := random.IntN(2) == 0
+	onlyIntegersAdd := random.IntN(2) == 0
 	var rows change.Rows
 	for range 1 + random.IntN(4) {
 		part.IDs.AppendString(fmt.Sprint("c", random.IntN(contacts)))
 		rows.Begin()
 		for _, a := range sch.Attrs {
-			op, v := drawCell(random, a.Type.Kind, mayAdd)
+			op, v := drawCell(random, a.Type.Kind, mayAdd && (a.Type.Kind == schema.KindInt || !onlyIntegersAdd))
 			rows.Put(uint32(a.ID), a.Type, op, v)
 		}
 	}
