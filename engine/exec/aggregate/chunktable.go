@@ -32,20 +32,32 @@ func (t *Table) recordChunkSize(chunk *Table) {
 }
 
 // Expect makes room for factor times as many groups as the table has, which spares copying them while it grows. It does nothing unless
-// each chunk brings new groups that all stay, or if the estimate would take more than a quarter of the budget.
+// each chunk or row brings new groups that all stay, or if the estimate would take more than a quarter of the budget.
 func (t *Table) Expect(factor int) error {
-	if t.contact < 0 || len(t.terms) == 1 || t.query.Limit >= 0 || t.query.Having != nil {
+	if t.contact < 0 {
+		return t.deferFor(factor)
+	}
+	if len(t.terms) == 1 || t.query.Limit >= 0 || t.query.Having != nil {
 		return nil
 	}
 	groups := t.Len() * factor
-	if int64(hashtable.CapacityFor(groups))*(t.bytesPerSlot+4*int64(len(t.terms))) > t.budget/4 {
+	if t.bytesOfGroups(groups) > t.budget/4 {
 		return nil
-	}
-	if err := t.keys.Expect(t.memory(), len(t.terms), groups); err != nil {
-		return err
 	}
 	if ids := &t.terms[t.contact].integers; *ids != nil {
 		enlarge(ids, len(*ids)*factor)
+	}
+	return t.reserveGroups(groups)
+}
+
+// bytesOfGroups returns the memory of the keys and states of so many groups of several terms.
+func (t *Table) bytesOfGroups(groups int) int64 {
+	return int64(hashtable.CapacityFor(groups)) * (t.bytesPerSlot + 4*int64(len(t.terms)))
+}
+
+func (t *Table) reserveGroups(groups int) error {
+	if err := t.keys.Expect(t.memory(), len(t.terms), groups); err != nil {
+		return err
 	}
 	return t.reserveSlots(groups)
 }

@@ -12,6 +12,7 @@ type deferral struct {
 	hasBegun  bool // a group may have several slots
 
 	rows, newGroups int // of the current sample
+	allRows         int
 }
 
 // sampledRows is how many rows show whether most are new groups.
@@ -41,6 +42,7 @@ func (t *Table) defers() bool { return t.deferral.hasBegun && t.used < t.deferra
 // sample notes how many new groups some rows have brought.
 func (t *Table) sample(rows, newGroups int) {
 	d := &t.deferral
+	d.allRows += rows
 	if !d.isAllowed || !t.keys.MissesCache() {
 		return
 	}
@@ -51,6 +53,19 @@ func (t *Table) sample(rows, newGroups int) {
 		d.rows = 0
 		d.newGroups = 0
 	}
+}
+
+// deferFor begins a deferral at once, with room for all its slots, if nearly each row so far has brought a group and factor times as
+// many would miss the cache.
+func (t *Table) deferFor(factor int) error {
+	d := &t.deferral
+	groups := t.Len() * factor
+	areMostNew := d.hasBegun || d.allRows >= sampledRows && t.Len() > d.allRows*9/10
+	if !d.isAllowed || !areMostNew || groups < 16*sampledRows || t.used+t.bytesOfGroups(groups) > t.deferralBudget() {
+		return nil
+	}
+	d.hasBegun = true
+	return t.reserveGroups(groups)
 }
 
 // BoundDeferral ends a deferral that has used up its memory, so that the groups which are still to come need not be merged again. It
