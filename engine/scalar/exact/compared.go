@@ -100,7 +100,8 @@ func (x Number) Compared() Number {
 	return Decimal(r.digits, uint8(r.decimals))
 }
 
-// likelyFraction returns the first fraction in the continued fraction of x that is too near to be so by chance.
+// likelyFraction returns the last fraction in the continued fraction of x that is hardly so near by chance. One in some hundred thousand
+// values has an earlier one too.
 func (x Number) likelyFraction() (_ Number, found bool) {
 	// A fraction with the denominator d is usually off by about 1 / d². The limit on d depends on the value alone, and leaves room for
 	// errors. Otherwise the error of one calculation would hide a fraction that another shows.
@@ -111,11 +112,14 @@ func (x Number) likelyFraction() (_ Number, found bool) {
 	dividend := x.den()
 	limit := chance * dividend.float()
 	_, rest := x.n.abs().quoRem(dividend)
-	earlier, den := uint64(0), uint64(1)
-	for rest.float()*float64(den) > limit || !isNegligibleError(rest.float()/float64(den), x) {
-		estimate := dividend.float() / rest.float() * slightlyLess
+	earlier, den, likely := uint64(0), uint64(1), uint64(0)
+	for float64(den) <= maxDen {
+		if rest.float()*float64(den) <= limit && isNegligibleError(rest.float()/float64(den), x) {
+			likely = den
+		}
+		estimate := dividend.float() / rest.float() * slightlyLess // infinite without a rest
 		if estimate*float64(den) > 2*maxDen {
-			return x, false
+			break
 		}
 		times := uint64(int64(estimate))
 		taken, _ := rest.mul(uint128{0, times})
@@ -127,8 +131,11 @@ func (x Number) likelyFraction() (_ Number, found bool) {
 		dividend, rest = rest, left
 		earlier, den = den, times*den+earlier
 	}
-	num, fits := mulDiv(x.n, Uint(den), x.d)
-	return newQuotient(num, Uint(den)), fits && float64(den) <= maxDen
+	if likely == 0 {
+		return x, false
+	}
+	num, fits := mulDiv(x.n, Uint(likely), x.d)
+	return newQuotient(num, Uint(likely)), fits
 }
 
 // isNegligibleError says whether so many units of the last decimal of an approximate number are less than its last compared digit.

@@ -38,6 +38,16 @@ func TestApproximateFractionsAreSortedAndGroupedWithExactOnes(t *testing.T) {
 	}
 }
 
+// Each of these lies very near a fraction with a smaller denominator.
+func TestApproximateFractionIsNotTakenForItsNeighbour(t *testing.T) {
+	for _, terms := range [][2]int64{{126755401338468, 704149947191}, {379844987456337, 472373539015}, {367059306885346, 476348674565}} {
+		fraction := Ratio64(terms[0], terms[1], 0)
+		if x := withError(fraction, 7); !areOneValue(x, fraction) {
+			t.Errorf("%v is taken for %v", fraction.rat(), x.Compared().rat())
+		}
+	}
+}
+
 func TestTwoCalculationsOfASumAreOneValue(t *testing.T) {
 	r := rand.New(rand.NewPCG(testseed.Draw(t), 3))
 	for range 2000 {
