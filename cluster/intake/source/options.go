@@ -75,7 +75,7 @@ const (
 var kinds = [...]catalog.SourceKind{ast.SourceTracking: catalog.Tracking, ast.SourceWebhook: catalog.Webhook, ast.SourceKafka: catalog.Kafka}
 
 // dialectOptions say how the texts of records are written, as those of COPY with the same names do.
-var dialectOptions = []string{"timezone", "dates", "decimal", "sets", "ids", "short_years", "percent", "zeros"}
+var dialectOptions = []string{"timezone", "dates", "decimal", "sets", "ids", "short_years", "percent", "zeros", "currencies"}
 
 // recordOptions are the options of all sources with a target.
 var recordOptions = slices.Concat(

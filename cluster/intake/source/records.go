@@ -520,7 +520,7 @@ func appendLine(dst, record []byte) []byte {
 }
 
 func (m *mapping) importOf(stmt *ast.CopyFrom, find ingest.Find) *ingest.Import {
-	cfg := ingest.Config{Stmt: stmt, Dialect: m.spec.dialect, Skips: true, Rounds: true, AnyCurrency: true, Fit: m.fitFields, Find: find, Options: m.bindOptions}
+	cfg := ingest.Config{Stmt: stmt, Dialect: m.spec.dialect, Skips: true, Rounds: true, Fit: m.fitFields, Find: find, Options: m.bindOptions}
 	if len(m.spec.origin) > 0 {
 		cfg.OnlyNamed = isOfOrigin
 	}
