@@ -27,9 +27,9 @@ var docsThatRun = []string{
 	"docs/reference/values.md", "docs/reference/time.md", "docs/reference/events.md", "docs/reference/ranks.md", "docs/reference/select.md",
 	"docs/reference/funnels.md", "docs/reference/affinity.md", "docs/reference/inspect.md", "docs/reference/bases.md", "docs/reference/schema.md",
 	"docs/reference/objects.md", "docs/reference/segments.md", "docs/reference/writes.md", "docs/reference/erasure.md", "docs/reference/sends.md",
-	"docs/reference/channels.md", "docs/reference/flows.md", "docs/how-to/undo-an-unsubscribe.md",
+	"docs/reference/channels.md", "docs/reference/flows.md", "docs/how-to/undo-an-unsubscribe.md", "docs/how-to/upgrade-from-0.3.md",
 	examples + "backups.md", examples + "exports.md", examples + "loads.md", examples + "queries.md", examples + "routes.md", examples + "types-of-columns.md", examples + "watch.md",
-	examples + "upgrade.md",
+	examples + "upgrade.md", examples + "earlier-results.md",
 }
 
 // examples is the folder of the examples that are only tests. They are written as pages are, and the manual does not show them.

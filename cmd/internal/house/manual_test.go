@@ -11,10 +11,14 @@ import (
 	"testing"
 )
 
-// upgradePage is the only page for users, besides the changelog, that may speak of old releases.
-const upgradePage = "docs/how-to/upgrade.md"
+// upgradePage, and the pages whose names begin with stepsPrefix, are the only pages for users besides the changelog that may speak of
+// old releases.
+const (
+	upgradePage = "docs/how-to/upgrade.md"
+	stepsPrefix = "docs/how-to/upgrade-from-"
+)
 
-// releaseRow is a row of that page's table of releases, with the number, which may be empty, and the commit.
+// releaseRow is a row of upgradePage's table of releases, with the number, which may be empty, and the commit.
 var releaseRow = regexp.MustCompile(`(?m)^\|( [0-9.]+)? \| ([0-9a-f]{8}) \|`)
 
 // oldReleasePattern matches the ways in which a text speaks of an old release.
@@ -55,7 +59,7 @@ func TestManualDescribesToday(t *testing.T) {
 			t.Fatalf("no page matches %s: %v", pattern, err)
 		}
 		for _, page := range pages {
-			if page != upgradePage {
+			if page != upgradePage && !strings.HasPrefix(page, stepsPrefix) {
 				check(page, readText(t, filepath.Join(root, page)))
 			}
 		}
