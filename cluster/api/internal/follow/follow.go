@@ -90,7 +90,7 @@ func Plan(ctx context.Context, c Change) (*Result, error) {
 			p.Rewrite.Tables = append(p.Rewrite.Tables, *t)
 		}
 	}
-	for _, step := range []func() error{p.definitions, p.triggers, p.campaigns, p.sources} {
+	for _, step := range []func() error{p.definitions, p.triggers, p.campaigns, p.sources, p.keepNamesOfOptOuts} {
 		if err := step(); err != nil {
 			return nil, err
 		}
