@@ -1,10 +1,11 @@
-"""What the Python client's query_arrow must do. .ci/small-clients runs it with pyarrow."""
+"""What the Python client must do with data frames. .ci/small-clients runs it with pyarrow and pandas."""
 
 import unittest
 from datetime import UTC, datetime
 from decimal import Decimal
 
 import muster
+import pandas
 from harness import Server, serve
 from proxy import Exchange, Proxy, cut
 
@@ -38,6 +39,12 @@ class Frames(unittest.TestCase):
     def test_no_rows_keep_their_columns(self) -> None:
         table = self.client.query_arrow(SELECT, [ROWS])
         self.assertEqual((table.num_rows, table.column_names), (0, ["id", "age", "ltv", "seen"]))
+
+    def test_cells_of_a_frame_are_sent(self) -> None:
+        age = pandas.Series([7]).iloc[0]
+        self.assertEqual(self.client.query("SELECT id FROM contacts WHERE age = $1", [age]).rows, [{"id": "c7"}])
+        with self.assertRaisesRegex(ValueError, "write None"):
+            self.client.query("COUNT seen = $1", [pandas.NaT])
 
     def test_mistake_is_an_error(self) -> None:
         with self.assertRaisesRegex(muster.MusterError, "agee"):

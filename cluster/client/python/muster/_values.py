@@ -7,6 +7,7 @@ from datetime import date, datetime
 from decimal import Decimal
 from functools import lru_cache
 from json.encoder import encode_basestring_ascii as encode_text
+from numbers import Integral
 from types import NoneType
 from typing import Any
 from uuid import UUID
@@ -34,6 +35,8 @@ def encode_array(values: Iterable[object]) -> str:
 
 
 def encode_time(value: datetime) -> str:
+    if value != value:  # the NaT of pandas
+        raise not_finite(value)
     if value.utcoffset() is None:
         raise ValueError(f"the time {value} has no zone; give it one, as datetime.now(timezone.utc) does")
     return f'"{value.isoformat()}"'
@@ -53,7 +56,7 @@ def encode_decimal(value: Decimal) -> str:
     return format(value, "f" if abs(value.adjusted()) < MAX_EXPONENT else "e")
 
 
-def not_finite(value: float | Decimal) -> ValueError:
+def not_finite(value: float | Decimal | datetime) -> ValueError:
     return ValueError(f"{value} cannot be sent; write None for no value")
 
 
@@ -72,6 +75,7 @@ ENCODERS = Encoders(
         str: encode_text,
         bool: lambda value: "true" if value else "false",
         int: int.__repr__,
+        Integral: lambda value: str(int(value)),  # of NumPy
         float: encode_float,
         NoneType: lambda _: "null",
         Decimal: encode_decimal,
