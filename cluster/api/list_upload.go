@@ -95,10 +95,13 @@ func (l *listRows) readAll(ctx context.Context, r *tabular.Reader, put func([]st
 		if err != nil && !errors.Is(err, io.EOF) {
 			return readError(ctx, err)
 		}
-		// A file without a header would silently lose its first value, so the answer names what was taken for the header.
+		// A file without a header would lose its first value.
 		if names := r.Columns(); l.read == 0 && len(names) > 0 && !slices.Contains(names, "value") {
 			if valuelist.FromHeader(r, b, l.req.Options) {
 				l.header = names[0]
+				if err := valuelist.CheckHeader(l.header, b, l.req.Options, l.req.AllowEmpty); err != nil {
+					return readError(ctx, err)
+				}
 			} else if b != nil {
 				if err := valuelist.CheckRows(b); err != nil {
 					return readError(ctx, err)

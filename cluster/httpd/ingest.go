@@ -149,13 +149,13 @@ func bodyOptions(r *http.Request) (opt tabular.Options, err error) {
 		return opt, nil
 	}
 	given := r.URL.Query()
-	if opt.Format == tabular.CSV { // text/csv may say its charset, and that it has no header
+	if opt.Format == tabular.CSV { // text/csv may say its charset, and whether it has a header
 		_, said, _ := mime.ParseMediaType(r.Header.Get("Content-Type"))
 		if said["charset"] != "" && !given.Has("encoding") {
 			given.Set("encoding", said["charset"])
 		}
-		if said["header"] == "absent" && !given.Has("header") {
-			given.Set("header", "false")
+		if header := said["header"]; (header == "absent" || header == "present") && !given.Has("header") {
+			given.Set("header", strconv.FormatBool(header == "present"))
 		}
 	}
 	for _, name := range tabular.DialectOptions() {

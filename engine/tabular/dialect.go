@@ -178,6 +178,9 @@ func (d *Dialect) ofTable() string {
 	return ""
 }
 
+// SaysHeader says whether the option header was given.
+func (d *Dialect) SaysHeader() bool { return d.headerSet }
+
 // HeaderNotice returns the notice that the first line was taken for a header, which is a guess unless the option says so.
 func (d *Dialect) HeaderNotice(text string) Notice {
 	if d.headerSet {

@@ -204,6 +204,11 @@ func (f *columnReader) checkName(b *tabular.Batch) error {
 	if valuelist.FromHeader(f.rows, b, f.opt.Options) && !f.saysHeader() {
 		f.header = columns[0]
 	}
+	if f.header != "" && f.isValue == nil { // a segment has looked for a contact with that id
+		if err := valuelist.CheckHeader(f.header, b, f.opt.Options, f.opt.allowEmpty); err != nil {
+			return unreadable(f.file, err)
+		}
+	}
 	if b != nil {
 		if err := valuelist.CheckRows(b); err != nil {
 			return unreadable(f.file, err)

@@ -16,14 +16,14 @@ func TestFailedDownload(t *testing.T) {
 	} {
 		s.file(c.name, c.text)
 		s.says("CREATE OR REPLACE STATIC SEGMENT optout FROM '@/"+c.name+"' ON ERROR SKIP", "error:", c.want)
-		s.says("CREATE OR REPLACE LIST blocked FROM '@/"+c.name+"' ON ERROR SKIP", "error:", c.want)
+		s.says("CREATE OR REPLACE LIST blocked FROM '@/"+c.name+"' WITH (header = true) ON ERROR SKIP", "error:", c.want)
 	}
 	s.is("COUNT IN SEGMENT optout AND country IN LIST blocked", "1")
 	s.file("x.csv", "id\n")
 	s.says("CREATE OR REPLACE STATIC SEGMENT optout FROM '@/x.csv' WITH (allow_empty)", "Members:0")
 	s.says("CREATE OR REPLACE LIST blocked FROM '@/x.csv' WITH (allow_empty)", "Values:0")
 	s.file("x.csv", "DE\nAT\n")
-	s.says("CREATE LIST dach FROM '@/x.csv'", "Values:1", "DE in the first line was taken")
+	s.says("CREATE LIST dach FROM '@/x.csv'", "error:", "may be a value or the name of the column")
 }
 
 func TestFileOfIDs(t *testing.T) {

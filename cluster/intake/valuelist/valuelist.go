@@ -14,6 +14,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/engine/tabular"
 )
 
@@ -108,4 +109,50 @@ func FromHeader(r *tabular.Reader, b *tabular.Batch, opt tabular.Options) bool {
 		return r.OnlyHeader()
 	}
 	return opt.Dialect.Header == tabular.HeaderFirst && len(b.Columns) > 0 && b.Columns[0].Untyped && b.Columns[0].Kinds == nil
+}
+
+// CheckHeader refuses the first line of a list's file if that was taken for a header, but looks like the lines below it. name is its
+// first cell. b has the first rows, and is nil if there are none.
+func CheckHeader(name string, b *tabular.Batch, opt tabular.Options, allowEmpty bool) error {
+	if opt.Dialect.SaysHeader() || b == nil && allowEmpty && shapeOf(name) != notAWord || b != nil && hasName(b) {
+		return nil
+	}
+	return &tabular.Problem{
+		Says: scalar.Quote(name) + " in its first line may be a value or the name of the column; nothing was made or replaced",
+		Do:   "give the option header: false if it is a value, and true if it is a name",
+	}
+}
+
+// hasName says whether some column is headed by a word of a shape that none of its cells has.
+func hasName(b *tabular.Batch) bool {
+	return slices.ContainsFunc(b.Columns, func(column tabular.Column) bool {
+		header := shapeOf(column.Name)
+		for i := range b.Rows {
+			if !column.Null(i) && shapeOf(string(column.Texts.At(i))) == header {
+				return false
+			}
+		}
+		return header != notAWord
+	})
+}
+
+type shape uint8
+
+const (
+	notAWord shape = iota // such as a number, a domain or an address
+	lowerCase
+	upperCase
+	mixedCase
+)
+
+func shapeOf(text string) shape {
+	switch {
+	case text == "" || strings.ContainsAny(text, "0123456789.@"):
+		return notAWord
+	case text == strings.ToLower(text):
+		return lowerCase
+	case text == strings.ToUpper(text):
+		return upperCase
+	}
+	return mixedCase
 }
