@@ -99,7 +99,7 @@ func (l *listRows) readAll(ctx context.Context, r *tabular.Reader, put func([]st
 		if names := r.Columns(); l.read == 0 && len(names) > 0 && !slices.Contains(names, "value") {
 			if valuelist.FromHeader(r, b, l.req.Options) {
 				l.header = names[0]
-				if err := valuelist.CheckHeader(l.header, b, l.req.Options, l.req.AllowEmpty); err != nil {
+				if err := valuelist.CheckHeader(l.header, b, l.req.Options); err != nil {
 					return readError(ctx, err)
 				}
 			} else if b != nil {

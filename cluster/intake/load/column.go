@@ -205,7 +205,7 @@ func (f *columnReader) checkName(b *tabular.Batch) error {
 		f.header = columns[0]
 	}
 	if f.header != "" && f.isValue == nil { // a segment has looked for a contact with that id
-		if err := valuelist.CheckHeader(f.header, b, f.opt.Options, f.opt.allowEmpty); err != nil {
+		if err := valuelist.CheckHeader(f.header, b, f.opt.Options); err != nil {
 			return unreadable(f.file, err)
 		}
 	}

@@ -16,7 +16,7 @@ func TestFailedDownload(t *testing.T) {
 	} {
 		s.file(c.name, c.text)
 		s.says("CREATE OR REPLACE STATIC SEGMENT optout FROM '@/"+c.name+"' ON ERROR SKIP", "error:", c.want)
-		s.says("CREATE OR REPLACE LIST blocked FROM '@/"+c.name+"' WITH (header = true) ON ERROR SKIP", "error:", c.want)
+		s.says("CREATE OR REPLACE LIST blocked FROM '@/"+c.name+"' ON ERROR SKIP", "error:", c.want)
 	}
 	s.is("COUNT IN SEGMENT optout AND country IN LIST blocked", "1")
 	s.file("x.csv", "id\n")

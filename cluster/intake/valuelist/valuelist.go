@@ -113,8 +113,10 @@ func FromHeader(r *tabular.Reader, b *tabular.Batch, opt tabular.Options) bool {
 
 // CheckHeader refuses the first line of a list's file if that was taken for a header, but looks like the lines below it. name is its
 // first cell. b has the first rows, and is nil if there are none.
-func CheckHeader(name string, b *tabular.Batch, opt tabular.Options, allowEmpty bool) error {
-	if opt.Dialect.SaysHeader() || b == nil && allowEmpty && shapeOf(name) != notAWord || b != nil && hasName(b) {
+func CheckHeader(name string, b *tabular.Batch, opt tabular.Options) error {
+	// A word alone may also be what a failed download says. That must be refused as a file without rows, and not offered as a value.
+	isLoneWord := b == nil && (shapeOf(name) == lowerCase || shapeOf(name) == mixedCase)
+	if opt.Dialect.SaysHeader() || name == "id" || isLoneWord || b != nil && hasName(b) {
 		return nil
 	}
 	return &tabular.Problem{
