@@ -99,7 +99,8 @@ func (s *Subscription) merge(sources []*feedSource, b *transitionBatch) (done bo
 		if err := s.seek(oldest, b); err != nil {
 			return false, err
 		}
-		if last = oldest; b.records != records {
+		last = oldest
+		if b.records != records { // seek has gone on to another record, which may be another contact's
 			last = nil
 		}
 	}
