@@ -201,7 +201,7 @@ func (f *columnReader) checkName(b *tabular.Batch) error {
 	if len(f.take) > 0 || len(columns) == 0 || strings.EqualFold(f.choose(columns), f.column) {
 		return nil
 	}
-	if valuelist.FromHeader(f.rows, b, f.opt.Options) && !f.saysHeader() {
+	if valuelist.FromHeader(f.rows, b, f.opt.Options) && !f.opt.Dialect.SaysHeader() {
 		f.header = columns[0]
 	}
 	if f.header != "" && f.isValue == nil { // a segment has looked for a contact with that id
@@ -225,10 +225,6 @@ func (f *columnReader) headerHint() string {
 	return phrase.Name(f.header) + " in the first line was taken for the name of the column; if it is a value write WITH (header = false)"
 }
 
-func (f *columnReader) saysHeader() bool {
-	return slices.ContainsFunc(f.options, func(o ast.Option) bool { return o.Key.Name == "header" })
-}
-
 func (f *columnReader) closeReader() {
 	if f.rows != nil {
 		_ = f.rows.Close()
@@ -243,7 +239,7 @@ func (f *columnReader) close() {
 // headerIsValue says whether the file's first line is no header but a value like the others.
 func (f *columnReader) headerIsValue() (bool, error) {
 	columns := f.rows.Columns()
-	if f.saysHeader() || len(columns) == 0 || len(f.take) > 0 || f.isValue == nil {
+	if f.opt.Dialect.SaysHeader() || len(columns) == 0 || len(f.take) > 0 || f.isValue == nil {
 		return false, nil
 	}
 	if !strings.EqualFold(f.choose(columns), f.column) {
