@@ -48,21 +48,32 @@ func (l *layout) compare(a, b []byte) int {
 
 // boundsOf returns copies of the bounds of plain values. NaN has no place in their order.
 func (l *layout) boundsOf(plain []byte) bounds {
-	if l.physical == parquet.Types.Boolean && bytes.IndexByte(plain, 0) >= 0 && bytes.IndexByte(plain, 1) >= 0 {
+	switch {
+	case len(plain) == 0:
+		return bounds{}
+	case l.physical == parquet.Types.Boolean && bytes.IndexByte(plain, 0) >= 0 && bytes.IndexByte(plain, 1) >= 0:
 		return bounds{[]byte{0}, []byte{1}}
+	case l.physical == parquet.Types.Int64:
+		return boundsOfWords(plain)
 	}
+	isText, isFloat := l.width == 0, l.physical == parquet.Types.Double
 	var least, greatest []byte
 	var lowest, highest uint64
 	for at := 0; at < len(plain); {
 		size := l.width
-		if size == 0 {
+		if isText {
 			size = int(le.Uint32(plain[at:]))
 			at += lengthBytes
 		}
 		value := plain[at : at+size]
+		var rank uint64
+		if isText && at+8 <= len(plain) { // the same as l.rank, without a branch on the length
+			rank = be.Uint64(plain[at:]) &^ (math.MaxUint64 >> (8 * min(size, 8)))
+		} else {
+			rank = l.rank(value)
+		}
 		at += size
-		rank := l.rank(value)
-		if rank > lowest && rank < highest || l.physical == parquet.Types.Double && math.IsNaN(floatOf(value)) {
+		if rank > lowest && rank < highest || isFloat && math.IsNaN(floatOf(value)) {
 			continue
 		}
 		if least == nil || rank < lowest || rank == lowest && bytes.Compare(value, least) < 0 {
@@ -73,6 +84,15 @@ func (l *layout) boundsOf(plain []byte) bounds {
 		}
 	}
 	return bounds{bytes.Clone(least), bytes.Clone(greatest)}
+}
+
+func boundsOfWords(plain []byte) bounds {
+	least, greatest := int64(math.MaxInt64), int64(math.MinInt64)
+	for ; len(plain) >= 8; plain = plain[8:] {
+		word := int64(le.Uint64(plain))
+		least, greatest = min(least, word), max(greatest, word)
+	}
+	return bounds{le.AppendUint64(nil, uint64(least)), le.AppendUint64(nil, uint64(greatest))}
 }
 
 func floatOf(value []byte) float64 { return math.Float64frombits(le.Uint64(value)) }
