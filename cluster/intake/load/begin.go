@@ -221,7 +221,7 @@ func (l *loader) openCompared(ctx context.Context) (*client.Load, error) {
 // beginComparison starts the run's comparison. extent, if not nil, is the one that an earlier run saw. Contacts that are looked up
 // by attribute are compared only for the counts.
 func (l *loader) beginComparison(ctx context.Context, sch *schema.Schema, extent *match.Span) (err error) {
-	if l.Stmt.Again || l.storesAll() || l.newLookup != nil {
+	if l.Stmt.Again || l.storesAll() || l.newLookup != nil || l.seeksKeys {
 		return nil
 	}
 	l.comparison, err = diff.Begin(ctx, diff.Config{

@@ -222,6 +222,7 @@ type loader struct {
 	operation   *operation
 	dryRun      bool
 	isPreflight bool         // this is a dry run within a real load
+	seeksKeys   bool         // this preflight only looks for repeated keys, so it compares no rows
 	counts      bool         // the dry run should count trigger deliveries
 	uncounted   string       // a note on why it cannot, if any
 	dryRunSpool *dryRunSpool // set only in the run that counts them
@@ -405,7 +406,7 @@ func (l *loader) open(ctx context.Context) (err error) {
 		if err := l.file.makeRereadable(); err != nil {
 			return err
 		}
-		if err := l.seekQuestion(ctx); err != nil {
+		if err := l.seekRepeatedKeys(ctx); err != nil {
 			return err
 		}
 	}

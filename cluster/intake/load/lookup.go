@@ -77,12 +77,14 @@ type repeatedKeys struct {
 	rows    int64
 	lines   []int64 // of the first of them
 	example string  // the key of the first
+
+	isSettled bool // a preflight has looked for them
 }
 
 // add takes the mapped rows of a batch, unless they are not those of a look-up.
 func (r *repeatedKeys) add(batch *tabular.Batch, mapped *ingest.Result) {
 	rows := mapped.Lookup
-	if rows == nil {
+	if rows == nil || r.isSettled {
 		return
 	}
 	if r.seen == nil {
@@ -122,6 +124,14 @@ func (l *loader) mayAskAboutKeys(sch *schema.Schema) bool {
 	_, isEvent := sch.Event(l.Stmt.Target.Name)
 	accepted := l.replace.Accepted
 	return isLookup && !isEvent && !accepted.Has(tabular.TopicRepeatedRows) && accepted.Stored(QuestionRepeatedKeys, "") == ""
+}
+
+// seekRepeatedKeys asks about them before any row is written. The load itself then has no need to count them.
+func (l *loader) seekRepeatedKeys(ctx context.Context) error {
+	dry := l.newPreflight()
+	dry.seeksKeys = true
+	l.repeated.isSettled = true
+	return dry.seekQuestion(ctx)
 }
 
 // checkRepeatedKeys follows the last row.

@@ -76,7 +76,7 @@ func (l *loader) preflight(ctx context.Context) error {
 		return nil
 	}
 	l.preflightDone = true
-	return l.seekQuestion(ctx)
+	return l.newPreflight().seekQuestion(ctx)
 }
 
 // hasEventIDs says whether a file with some columns fills event_id.
@@ -84,15 +84,20 @@ func (l *loader) hasEventIDs(columns []string) bool {
 	return assigned("event_id", l.Stmt) != nil || write.FieldFor("event_id", columns) != ""
 }
 
-// seekQuestion performs a dry run within a real load, and returns the question at which that load would stop.
-func (l *loader) seekQuestion(ctx context.Context) error {
+// newPreflight returns a dry run within a real load.
+func (l *loader) newPreflight() *loader {
 	cfg := l.Config
 	cfg.Progress, cfg.Draw, cfg.missing = silent{}, nil, nil
 	dry := newLoader(cfg, l.file, newReport(), l.operation)
 	dry.isPreflight = true
 	dry.afterCutOff = l.hasEvents && l.comparison.FollowsCutOff()
-	err := dry.load(ctx)
-	stopsAtRow := dry.report.rejected() > dry.report.suppressed && !l.Stmt.SkipBad
+	return dry
+}
+
+// seekQuestion runs a preflight, and returns the question at which the real load would stop.
+func (l *loader) seekQuestion(ctx context.Context) error {
+	err := l.load(ctx)
+	stopsAtRow := l.report.rejected() > l.report.suppressed && !l.Stmt.SkipBad
 	if (errors.Is(err, diff.ErrUnclear) || questionOf(err) == QuestionRepeatedKeys) && !stopsAtRow {
 		return err
 	}
