@@ -1,14 +1,17 @@
 package tabular
 
 import (
+	"strconv"
+
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// convertWhole converts a typed column of integers in one loop: times without a zone, and exact numbers that gain decimals. It returns
-// false for other columns, and if a cell may not fit, which only the conversion of single cells can explain.
+// convertWhole converts a typed column of integers in one loop: times without a zone, exact numbers that gain decimals, and integers
+// that become texts, as ids do. It returns false for other columns, and if a cell may not fit, which only the conversion of single
+// cells can explain.
 func (cv *converter) convertWhole() bool {
 	in, to := cv.in, cv.out.Type
 	if in.Untyped || in.Unsupported != "" || in.Kinds != nil || len(in.Absent) > 0 || len(in.own) > 0 {
@@ -16,6 +19,9 @@ func (cv *converter) convertWhole() bool {
 	}
 	var cells []int64
 	switch isExact := in.Type.Kind == schema.KindInt || in.Type.Kind == schema.KindDecimal; {
+	case in.Type.Kind == schema.KindInt && to.Kind == schema.KindText:
+		cv.spellIntegers()
+		return true
 	case in.Local && in.Type == to && to.Kind == schema.KindTimestamp && (in.Form == nil || in.Form.zone == nil):
 		cells = cv.instantsOf(in.Ints[:cv.rows], in.Form.zoneOr(cv.zone))
 	case isExact && to.Kind == schema.KindDecimal && to.Scale >= in.Type.Scale:
@@ -32,6 +38,21 @@ func (cv *converter) convertWhole() bool {
 		}
 	}
 	return true
+}
+
+func (cv *converter) spellIntegers() {
+	numbers := cv.in.Ints[:cv.rows]
+	lo, hi := kernel.Bounds(numbers)
+	longest := max(len(strconv.FormatInt(lo, 10)), len(strconv.FormatInt(hi, 10)))
+	cv.share(cv.rows)
+	texts := change.Strings{Off: make([]uint32, len(numbers)+1), Bytes: make([]byte, 0, longest*len(numbers))}
+	for i, number := range numbers {
+		if cv.out.Op(i) == change.OpSet {
+			texts.Bytes = strconv.AppendInt(texts.Bytes, number, 10)
+		}
+		texts.Off[i+1] = uint32(len(texts.Bytes))
+	}
+	cv.out.Ints, cv.out.Texts = nil, texts
 }
 
 // instantsOf returns the instants of local times, or nil if one may lie outside the calendar.

@@ -26,6 +26,9 @@ func TestWholeColumns(t *testing.T) {
 			c = &Column{Type: schema.Type{Kind: schema.KindDecimal, Scale: uint8(rng.IntN(3))}}
 			to, value, step = schema.Type{Kind: schema.KindDecimal, Scale: uint8(rng.IntN(7))}, int64(rng.Uint64())>>rng.IntN(40), 100
 		}
+		if round%8 == 0 {
+			c.Type, to = schema.Type{Kind: schema.KindInt}, schema.Type{Kind: schema.KindText}
+		}
 		for row := range rows {
 			value += rng.Int64N(step) - step/8
 			if round%3 == 0 && row%9 == 1 {
@@ -42,8 +45,9 @@ func TestWholeColumns(t *testing.T) {
 		whole++
 		for row := range rows {
 			want.row(row)
-			if got.out.Ints[row] != want.out.Ints[row] || got.out.Op(row) != want.out.Op(row) {
-				t.Fatalf("%d of %v as %v in %s: got %d, want %d (%v)", c.Ints[row], c.Type, to, zone.Name(), got.out.Ints[row], want.out.Ints[row], want.errs)
+			is, should := got.out.Value(row), want.out.Value(row)
+			if is.I != should.I || is.S != should.S || got.out.Op(row) != want.out.Op(row) {
+				t.Fatalf("%d of %v as %v in %s: got %v, want %v (%v)", c.Ints[row], c.Type, to, zone.Name(), is, should, want.errs)
 			}
 		}
 	}
