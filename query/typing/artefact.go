@@ -25,6 +25,9 @@ func Shortened(text string) (string, bool) {
 	}
 	digits, exponent, _ := strings.Cut(strings.TrimPrefix(text, "-"), "e-")
 	whole, decimals, _ := strings.Cut(digits, ".")
+	if exponent == "" && isFarFromShort(whole, decimals) {
+		return "", false
+	}
 	if len(text) > longestText || len(decimals) <= InferredScale || strings.Trim(whole+decimals, "0123456789") != "" ||
 		len(strings.TrimLeft(whole+decimals, "0")) < artefactDigits || exponent != "" && (len(exponent) != 2 || exponent > "18") {
 		return "", false
@@ -37,6 +40,15 @@ func Shortened(text string) (string, bool) {
 		within = max(within, cancelled)
 	}
 	return short, err == nil && len(strings.TrimLeft(short, "-0.")) <= shortDigits && math.Abs(x-near) <= within
+}
+
+// isFarFromShort tells most measurements from artefacts without arithmetic. After InferredScale decimals, an artefact goes on with
+// zeros or nines as far as its error cannot reach, and that grows with the whole number.
+func isFarFromShort(whole, decimals string) bool {
+	const errorlessDigits = 14 // before and after the point
+	next := decimals[min(InferredScale, len(decimals)):]
+	next = next[:max(0, min(len(next), len("000"), errorlessDigits-InferredScale-len(whole)))]
+	return !strings.HasPrefix("000", next) && !strings.HasPrefix("999", next)
 }
 
 // ShortValue is Shortened for a DECIMAL. It returns any other value as it is.
@@ -73,7 +85,7 @@ func IsRemainder(text string) bool {
 		fewestDigits = 5
 		smallest     = 1e-18
 	)
-	if !strings.ContainsAny(text, "eE") && !strings.Contains(text, ".0000000000") {
+	if !strings.Contains(text, "e") && !strings.Contains(text, "E") && !strings.Contains(text, ".0000000000") {
 		return false
 	}
 	x, err := strconv.ParseFloat(text, 64)
