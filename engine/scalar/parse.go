@@ -39,21 +39,31 @@ func ParseNumber(text string) (exact.Number, error) {
 // ParseFixed reads a number as the unscaled value of a DECIMAL (scale 0: an INT). More decimals than the
 // scale are an error unless they are zeros.
 func ParseFixed(text string, scale uint8) (int64, error) {
-	if v, ok := parseShort(text, scale); ok {
+	if v, ok := TryFixed(text, scale); ok {
 		return v, nil
 	}
 	x, err := exact.Parse(trim(text))
 	if err != nil {
 		return 0, numberError(text, err)
 	}
-	if v, ok := x.Fits(scale); ok {
-		return v, nil
-	}
 	return 0, fixedError(Quote(text), x, scale)
 }
 
-// parseShort is the fast path of ParseFixed: up to 18 digits without exponent and without spaces.
-func parseShort(text string, scale uint8) (v int64, ok bool) {
+// TryFixed is ParseFixed for a caller that has other spellings to try. Wording an error takes far longer than reading a text.
+func TryFixed(text string, scale uint8) (int64, bool) {
+	if v, ok := ShortFixed(text, scale, Point); ok {
+		return v, true
+	}
+	x, err := exact.Parse(trim(text))
+	if err != nil {
+		return 0, false
+	}
+	return x.Fits(scale)
+}
+
+// ShortFixed is the fast path of ParseFixed and ReadFixed: up to 18 digits, with at most a minus and one decimal mark.
+func ShortFixed(text string, scale uint8, m Mark) (v int64, ok bool) {
+	point := m.character()
 	i, negative := 0, false
 	if text != "" && text[0] == '-' {
 		i, negative = 1, true
@@ -70,7 +80,7 @@ func parseShort(text string, scale uint8) (v int64, ok bool) {
 			if left > 0 {
 				left--
 			}
-		case text[i] == '.' && left < 0 && scale > 0 && i+1 < len(text):
+		case text[i] == point && left < 0 && scale > 0 && i+1 < len(text):
 			left = int(scale)
 		default:
 			return 0, false
@@ -126,29 +136,40 @@ func numberError(text string, err error) error {
 // ParseDay reads a DATE. A text with a time of day is a DATE only at midnight on its own clock; a text
 // with a month only is none.
 func ParseDay(text string, _ *calendar.Zone) (int64, error) {
-	day, ofDay, p, err := calendar.ParseWallClock(trim(text))
-	switch {
+	if day, ok := TryDay(text); ok {
+		return day, nil
+	}
+	switch _, _, p, err := calendar.ParseWallClock(trim(text)); {
 	case err != nil:
 		return 0, dateError(text, err)
 	case p == calendar.ToMonth:
 		return 0, fmt.Errorf("%s is a month, not a day", Quote(text))
-	case ofDay != 0:
-		return 0, fmt.Errorf("%s has a time of day, which a DATE does not", Quote(text))
 	}
-	return day, nil
+	return 0, fmt.Errorf("%s has a time of day, which a DATE does not", Quote(text))
+}
+
+// TryDay is to ParseDay what TryFixed is to ParseFixed.
+func TryDay(text string) (day int64, ok bool) {
+	day, ofDay, p, err := calendar.ParseWallClock(trim(text))
+	return day, err == nil && p != calendar.ToMonth && ofDay == 0
 }
 
 // ParseInstant reads a TIMESTAMP in ms: without Z or an offset by the local clock of the zone; a day is
 // its first midnight.
 func ParseInstant(text string, zone *calendar.Zone) (int64, error) {
-	at, p, err := zone.ParseInstant(trim(text))
-	if err != nil {
+	if at, ok := TryInstant(text, zone); ok {
+		return at, nil
+	}
+	if _, _, err := zone.ParseInstant(trim(text)); err != nil {
 		return 0, dateError(text, err)
 	}
-	if p == calendar.ToMonth {
-		return 0, fmt.Errorf("%s is a month, not an instant", Quote(text))
-	}
-	return at, nil
+	return 0, fmt.Errorf("%s is a month, not an instant", Quote(text))
+}
+
+// TryInstant is to ParseInstant what TryFixed is to ParseFixed.
+func TryInstant(text string, zone *calendar.Zone) (ms int64, ok bool) {
+	at, p, err := zone.ParseInstant(trim(text))
+	return at, err == nil && p != calendar.ToMonth
 }
 
 func dateError(text string, err error) error {
@@ -195,7 +216,16 @@ func CheckText(text string) error {
 	return nil
 }
 
-func trim(s string) string { return strings.Trim(s, " \t\r\n") }
+func trim(s string) string { return trimEnds(s, " \t\r\n") }
+
+// trimEnds is strings.Trim for blanks, which few texts have. It does not spend time on preparing the set of characters for the others.
+func trimEnds(s, blanks string) string {
+	isVisible := func(c byte) bool { return c > ' ' && c < utf8.RuneSelf }
+	if s != "" && isVisible(s[0]) && isVisible(s[len(s)-1]) {
+		return s
+	}
+	return strings.Trim(s, blanks)
+}
 
 // Quote returns a text for a message, shortened to what a line holds.
 func Quote(text string) string {

@@ -475,18 +475,23 @@ func TestDepth(t *testing.T) {
 }
 
 func FuzzParseFixed(f *testing.F) {
-	for _, s := range []string{"1", "-0.5", "12.340", "999999999999999999", "-.5", "1e2", " 7", "1.", "-"} {
+	for _, s := range []string{"1", "-0.5", "12.340", "999999999999999999", "-.5", "1e2", " 7", "1.", "-", "12,5", "-,5", "1,234", "007,10"} {
 		f.Add(s, uint8(2))
 	}
 	f.Fuzz(func(t *testing.T, s string, scale uint8) {
 		scale %= schema.MaxScale + 1
-		fast, ok := parseShort(s, scale)
+		if fast, ok := ShortFixed(s, scale, Comma); ok {
+			if slow, err := ReadFixed(s, scale, Comma); err != nil || slow != fast {
+				t.Fatalf("%q at scale %d with a decimal comma: fast %d, as written %d %v", s, scale, fast, slow, err)
+			}
+		}
+		fast, ok := ShortFixed(s, scale, Point)
 		if !ok {
 			return
 		}
 		x, err := exact.Parse(s)
 		if err != nil {
-			t.Fatalf("parseShort takes %q, which is no number: %v", s, err)
+			t.Fatalf("ShortFixed takes %q, which is no number: %v", s, err)
 		}
 		if slow, fits := x.Fits(scale); !fits || slow != fast {
 			t.Fatalf("%q at scale %d: fast %d, exact %d %v", s, scale, fast, slow, fits)

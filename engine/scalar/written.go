@@ -23,6 +23,13 @@ const (
 	AnyMark = Point | Comma
 )
 
+func (m Mark) character() byte {
+	if m == Comma {
+		return ','
+	}
+	return '.'
+}
+
 // ErrMark is what a number is refused with that is one by a decimal point and another by a decimal comma.
 var ErrMark = errors.New("the decimal mark cannot be told from the mark between thousands")
 
@@ -67,10 +74,7 @@ func (w *Written) Number(m Mark) (exact.Number, error) {
 	if w.negative {
 		out = append(out, '-')
 	}
-	point := byte('.')
-	if m == Comma {
-		point = ','
-	}
+	point := m.character()
 	for i := 0; i < len(w.digits); i++ {
 		switch c := w.digits[i]; {
 		case c-'0' <= 9:
@@ -88,7 +92,7 @@ func (w *Written) Number(m Mark) (exact.Number, error) {
 
 // TakeApart says how a text is a number, if it is one.
 func TakeApart(text string) (w Written, ok bool) {
-	s := strings.Trim(text, blanks)
+	s := trimEnds(text, blanks)
 	if w.Plain = s == text; s == "" || len(s) > 64 {
 		return w, false
 	}
@@ -102,7 +106,7 @@ func TakeApart(text string) (w Written, ok bool) {
 	if !ok || s == "" || s[0]-'0' > 9 && (s[0] != '.' && s[0] != ',' || len(s) == 1) {
 		return w, false
 	}
-	if i := strings.IndexAny(s, "eE"); i > 0 {
+	if i := strings.IndexFunc(s, func(r rune) bool { return r == 'e' || r == 'E' }); i > 0 {
 		s, w.Exponent = s[:i], s[i:]
 	}
 	w.digits = s
@@ -114,7 +118,7 @@ func TakeApart(text string) (w Written, ok bool) {
 			w.Decimals[i], w.Digits = decimals, min(w.Digits, whole)
 		}
 	}
-	w.Plain = w.Plain && w.Unit == "" && !w.Plus && !w.Grouped && w.Marks&Point != 0 && !strings.ContainsAny(s, ",'’")
+	w.Plain = w.Plain && w.Unit == "" && !w.Plus && !w.Grouped && w.Marks&Point != 0 && !strings.ContainsFunc(s, func(r rune) bool { return r == ',' || r == '\'' || r == '’' })
 	return w, w.Marks != 0
 }
 
@@ -136,7 +140,7 @@ func (w *Written) around(s string) (string, bool) {
 			if n == 0 {
 				return "", false
 			}
-			w.Unit, s = s[:n], strings.TrimLeft(s[n:], blanks)
+			w.Unit, s = s[:n], trimEnds(s[n:], blanks)
 		default:
 			return "", false
 		}
@@ -145,11 +149,17 @@ func (w *Written) around(s string) (string, bool) {
 }
 
 func (w *Written) behind(s string, signed bool) (string, bool) {
-	last := strings.LastIndexAny(s, "0123456789")
+	last := len(s) - 1
+	for last >= 0 && s[last]-'0' > 9 {
+		last--
+	}
 	if last < 0 {
 		return "", false
 	}
 	number, rest := s[:last+1], s[last+1:]
+	if rest == "" {
+		return number, true
+	}
 	if strings.HasPrefix(rest, ".") || strings.HasPrefix(rest, ",") { // 12. is a number, and 12,- a price
 		rest = strings.TrimPrefix(rest[1:], "-")
 	}
@@ -166,9 +176,16 @@ func (w *Written) behind(s string, signed bool) (string, bool) {
 	return number, true
 }
 
+func leadingDigits(s string) (n int) {
+	for n < len(s) && s[n]-'0' <= 9 {
+		n++
+	}
+	return n
+}
+
 // unitBefore returns the length of the currency with which s begins.
 func unitBefore(s string) int {
-	i := strings.IndexAny(s, "0123456789.,-+ \u00a0\u202f−")
+	i := strings.IndexFunc(s, func(r rune) bool { return r >= '0' && r <= '9' || strings.ContainsRune(".,-+ \u00a0\u202f−", r) })
 	if i <= 0 || !isCurrency(s[:i]) {
 		return 0
 	}
@@ -197,13 +214,10 @@ func isCurrency(s string) bool {
 // by counts the digits before and behind a decimal mark; fits says whether the number can be read by it: groups of
 // thousands have three digits, all separated alike, and the first is no zero.
 func (w *Written) by(m Mark) (whole, decimals int, fits bool) {
-	point, s := byte('.'), w.digits
-	if m == Comma {
-		point = ','
-	}
-	if i := strings.IndexByte(s, point); i >= 0 {
+	s := w.digits
+	if i := strings.IndexByte(s, m.character()); i >= 0 {
 		decimals = len(s) - i - 1
-		if strings.Trim(s[i+1:], "0123456789") != "" {
+		if leadingDigits(s[i+1:]) < decimals {
 			return 0, 0, false
 		}
 		if decimals == 1 && s[i+1] == '0' {
@@ -211,8 +225,8 @@ func (w *Written) by(m Mark) (whole, decimals int, fits bool) {
 		}
 		s = s[:i]
 	}
-	i := strings.IndexFunc(s, func(r rune) bool { return r < '0' || r > '9' })
-	if i < 0 {
+	i := leadingDigits(s)
+	if i == len(s) {
 		return len(s), decimals, true
 	}
 	_, n := utf8.DecodeRuneInString(s[i:])
@@ -221,7 +235,7 @@ func (w *Written) by(m Mark) (whole, decimals int, fits bool) {
 		return 0, 0, false
 	}
 	for whole = i; i < len(s); i += n + 3 {
-		if len(s) < i+n+3 || s[i:i+n] != between || strings.Trim(s[i+n:i+n+3], "0123456789") != "" {
+		if len(s) < i+n+3 || s[i:i+n] != between || leadingDigits(s[i+n:i+n+3]) < 3 {
 			return 0, 0, false
 		}
 		whole += 3

@@ -14,8 +14,11 @@ import (
 // addUsual converts the usual cells from a row on, and returns the first row that is left.
 func (cv *converter) addUsual(row int) int {
 	in, t := cv.in, cv.out.Type
-	if !in.Untyped || in.Unsupported != "" || familyOf(t) == 0 || t.Kind == schema.KindSet {
+	if in.Unsupported != "" || familyOf(t) == 0 || t.Kind == schema.KindSet {
 		return row
+	}
+	if !in.Untyped && in.Type.Kind != schema.KindText {
+		return cv.addUsualNumbers(row)
 	}
 	hasWords := cv.form.nulls != "" || in.Form.hasTextNulls()
 	isPlainTime := t.Kind == schema.KindTimestamp && cv.form.zone == nil && cv.form.Dates == nil
@@ -74,13 +77,12 @@ func (r *clockReader) read(s string) (ms int64, ok bool) {
 		return 0, false
 	}
 	if s[:len(r.day)] != string(r.day[:]) || r.day[0] == 0 {
-		year, month, day := twoDigits(s[0:])*100+twoDigits(s[2:]), twoDigits(s[5:]), twoDigits(s[8:])
-		isNear := year >= 1000 && year < 9000 // so no offset takes it beyond the instants that there are
-		if !yearFirst(s) || !isNear || month < 1 || month > 12 || day < 1 || day > 28 && day > calendar.DaysIn(int64(year), month) {
+		day, isDay := plainDay(s[:len(r.day)])
+		if !isDay {
 			return 0, false
 		}
 		copy(r.day[:], s)
-		r.midnight = calendar.DayOfDate(int64(year), month, day) * calendar.Day
+		r.midnight = day * calendar.Day
 	}
 	hour, minute, second := twoDigits(s[11:]), twoDigits(s[14:]), twoDigits(s[17:])
 	if hour > 23 || minute > 59 || second > 59 {
@@ -100,6 +102,25 @@ func (r *clockReader) read(s string) (ms int64, ok bool) {
 	}
 	offset, ok := plainOffset(s)
 	return ms - offset, ok
+}
+
+// plainInstant is clockReader.read for a single time.
+func plainInstant(s string, zone *calendar.Zone) (ms int64, ok bool) {
+	r := clockReader{zone: zone}
+	return r.read(s)
+}
+
+// plainDay reads 2026-07-19.
+func plainDay(s string) (int64, bool) {
+	if len(s) != len("2026-07-19") || !yearFirst(s) {
+		return 0, false
+	}
+	year, month, day := twoDigits(s[0:])*100+twoDigits(s[2:]), twoDigits(s[5:]), twoDigits(s[8:])
+	isNear := year >= 1000 && year < 9000 // so no offset takes it beyond the instants that there are
+	if !isNear || month < 1 || month > 12 || day < 1 || day > 28 && day > calendar.DaysIn(int64(year), month) {
+		return 0, false
+	}
+	return calendar.DayOfDate(int64(year), month, day), true
 }
 
 // plainOffset reads Z, +02 or -03:30, in ms.

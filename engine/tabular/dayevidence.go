@@ -60,6 +60,10 @@ func (d *dayEvidence) cell(e *Evidence, text string) bool {
 			d.clock, d.noSerial = true, true
 			return true
 		}
+		if _, plain := plainDay(text); plain {
+			d.noSerial = true
+			return true
+		}
 		if p, plain := calendar.PlainForm(text); plain {
 			d.clock, d.noSerial = d.clock || p > calendar.ToDay, true
 			return true

@@ -184,6 +184,9 @@ func (e *Evidence) addUsual(c *Column, row, rows int, lines []int64, rejected []
 	if wanted != asNumber && (wanted != asDate || !showsNothing) || e.use.GivesType || e.form.nulls != "" || len(c.fractions) > 0 {
 		return row
 	}
+	if e.all&^wanted != 0 { // a typed column of texts has had only null words so far
+		return row
+	}
 	first := row
 	for ; row < rows; row++ {
 		raw := c.Texts.At(row)

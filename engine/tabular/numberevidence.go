@@ -226,7 +226,7 @@ func (n *numberEvidence) spelling(w *scalar.Written, text string, line int64) {
 		n.long.keep(text, line)
 	}
 	n.short = n.short || w.Digits < phoneDigits || !whole
-	n.negative = n.negative || strings.ContainsAny(text, "-−(") && w.Exponent == ""
+	n.negative = n.negative || strings.ContainsFunc(text, func(r rune) bool { return r == '-' || r == '−' || r == '(' }) && w.Exponent == ""
 	if w.Zeros && isDigits(text) {
 		n.padded.keep(text, line)
 	}
@@ -275,7 +275,9 @@ func touchesDigits(unit, text string) bool {
 	return unicode.IsLetter(first) && strings.TrimRight(before, digitsAndHyphen) != before
 }
 
-func isDigits(text string) bool { return text != "" && strings.Trim(text, "0123456789") == "" }
+func isDigits(text string) bool {
+	return text != "" && !strings.ContainsFunc(text, func(r rune) bool { return r < '0' || r > '9' })
+}
 
 // mayBeList says whether a text may be whole numbers with commas between them. In 7,05 and 1,000 the zero shows that it is one number.
 func mayBeList(text string) bool {

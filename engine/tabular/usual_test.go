@@ -72,13 +72,16 @@ func TestUsualCellsAreAsCarefulOnes(t *testing.T) {
 		whole.use.As(typ, "x")
 		single.use = whole.use
 		column := columnOfTexts(texts, kinds)
+		column.Untyped = isJSON || r.IntN(3) > 0 // else it is a column of texts in a typed file
 		whole.add(column, len(texts), lines, nil)
 		for i := range texts {
 			var kind []CellKind
 			if isJSON {
 				kind = kinds[i : i+1]
 			}
-			single.add(columnOfTexts(texts[i:i+1], kind), 1, lines[i:], nil)
+			cell := columnOfTexts(texts[i:i+1], kind)
+			cell.Untyped = column.Untyped
+			single.add(cell, 1, lines[i:], nil)
 		}
 		whole.line, single.line = 0, 0
 		if !reflect.DeepEqual(whole, single) {

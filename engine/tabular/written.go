@@ -110,7 +110,11 @@ func (f *Form) fixed(text string, json bool, scale uint8) (int64, error) {
 		return 0, err
 	}
 	if f.byPoint(text, json) {
-		if v, err := scalar.ParseFixed(text, scale); err == nil {
+		if v, ok := scalar.TryFixed(text, scale); ok {
+			return v, nil
+		}
+	} else if f.Mark == scalar.Comma {
+		if v, ok := scalar.ShortFixed(text, scale, scalar.Comma); ok {
 			return v, nil
 		}
 	}
@@ -236,8 +240,10 @@ func (f *Form) day(text string, zone *calendar.Zone) (int64, error) {
 			return f.past(text, day)
 		}
 	}
-	day, err := scalar.ParseDay(text, zone)
-	if err == nil {
+	if day, ok := plainDay(text); ok {
+		return day, nil
+	}
+	if day, ok := scalar.TryDay(text); ok {
 		return day, nil
 	}
 	if at, ok := sinceEpoch(text); ok && f.Dates == nil {
@@ -248,6 +254,7 @@ func (f *Form) day(text string, zone *calendar.Zone) (int64, error) {
 	}
 	day, written := calendar.ReadDay(text, f.order())
 	if written != nil {
+		_, err := scalar.ParseDay(text, zone)
 		return 0, f.dateError(text, err, written)
 	}
 	return f.past(text, day)
@@ -275,41 +282,15 @@ func (f *Form) instant(text string, zone *calendar.Zone) (int64, error) {
 			return at, nil
 		}
 	}
-	at, err := scalar.ParseInstant(text, zone)
-	if err == nil {
+	if at, ok := scalar.TryInstant(text, zone); ok {
 		return at, nil
 	}
 	at, _, written := zone.ReadInstant(text, f.order())
 	if written != nil {
+		_, err := scalar.ParseInstant(text, zone)
 		return 0, f.dateError(text, err, written)
 	}
 	return f.pastInstant(text, at, zone)
-}
-
-// plainInstant reads the times of nearly all files, 2026-07-19T09:05:00 with or without a Z, faster than Zone.ParseInstant.
-func plainInstant(s string, zone *calendar.Zone) (ms int64, ok bool) {
-	const length = len("2026-07-19T09:05:00")
-	utc := len(s) == length+1 && s[length] == 'Z'
-	if !utc && len(s) != length || !yearFirst(s) || s[10] != 'T' && s[10] != ' ' || s[13] != ':' || s[16] != ':' {
-		return 0, false
-	}
-	var parts [7]int // of two digits each
-	for i, at := range [...]int{0, 2, 5, 8, 11, 14, 17} {
-		tens, units := s[at]-'0', s[at+1]-'0'
-		if tens > 9 || units > 9 {
-			return 0, false
-		}
-		parts[i] = int(tens*10 + units)
-	}
-	year, month, day := int64(parts[0]*100+parts[1]), parts[2], parts[3]
-	if year < 1 || month < 1 || month > 12 || day < 1 || day > 28 && day > calendar.DaysIn(year, month) || parts[4] > 23 || parts[5] > 59 || parts[6] > 59 {
-		return 0, false
-	}
-	ms = calendar.DayOfDate(year, month, day)*calendar.Day + int64(parts[4]*3600+parts[5]*60+parts[6])*calendar.Second
-	if !utc {
-		ms = zone.Instant(ms)
-	}
-	return ms, true
 }
 
 // sinceEpoch reads a number of seconds or their parts since 1970, unless it may as well be a day with an hour: 2026071909.

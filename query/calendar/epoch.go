@@ -53,7 +53,7 @@ func readCount(text, unit string) (w written, err error) {
 
 // cutCount returns the digits of a number before and behind its decimal mark.
 func cutCount(text string) (whole, part string, negative, ok bool) {
-	whole, negative = strings.CutPrefix(strings.Trim(text, margins), "-")
+	whole, negative = strings.CutPrefix(trimMargins(text), "-")
 	if n := leadingDigits(whole); n+1 < len(whole) && (whole[n] == '.' || whole[n] == ',') {
 		whole, part = whole[:n], whole[n+1:]
 	}

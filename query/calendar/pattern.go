@@ -228,7 +228,7 @@ func (p *Pattern) read(text string) (w written, err error) {
 		}
 		return w, err
 	}
-	s := scanner{s: strings.Trim(text, margins)}
+	s := scanner{s: trimMargins(text)}
 	w.precision, w.orders, w.ofFile = ToDay, MonthFirst, p.ofFile
 	var clock clockParts
 	for i := range p.parts {

@@ -29,6 +29,20 @@ const pivot = 49
 // margins are the characters that may stand round a date.
 const margins = " \t\r\n\u00a0"
 
+// trimMargins does not spend time on preparing the set of characters for a text that has none, as most do.
+func trimMargins(s string) string {
+	isVisible := func(c byte) bool { return c > ' ' && c < utf8.RuneSelf }
+	if s != "" && isVisible(s[0]) && isVisible(s[len(s)-1]) {
+		return s
+	}
+	return strings.Trim(s, margins)
+}
+
+// noSuchMonth is worded only if it is reported. Most dates fail so by one of their orders.
+type noSuchMonth int64
+
+func (m noSuchMonth) Error() string { return fmt.Sprintf("there is no month %d", int64(m)) }
+
 // ErrOrder is what a text is refused with that names one day by one order and another by another.
 var ErrOrder = errors.New("the day and the month cannot be told apart")
 
@@ -130,7 +144,7 @@ func (w *written) dayBy(o Order) (int64, error) {
 		year, month, day = century(w.a), w.b, w.year%100
 	}
 	if month < 1 || month > 12 {
-		return 0, fmt.Errorf("there is no month %d", month)
+		return 0, noSuchMonth(month)
 	}
 	if year < 1 || day < 1 || int(day) > DaysIn(year, int(month)) {
 		return 0, noSuchDate(year, month, day)
@@ -143,7 +157,7 @@ func (w *written) dayBy(o Order) (int64, error) {
 // Thu Jan 15 14:00:11 2026, each with seconds, and with a zone behind the time, with or without a blank before it.
 func readWritten(s string, ofFile bool) (w written, ok bool) {
 	w.ofFile = ofFile
-	p := scanner{s: strings.Trim(s, margins)}
+	p := scanner{s: trimMargins(s)}
 	w.precision = ToDay
 	if p.s == "" {
 		return w, false
