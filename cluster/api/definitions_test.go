@@ -109,7 +109,7 @@ func storedDefinitions(t *testing.T, s *Session, base string) catalog.Definition
 var noDefinitions = strings.Fields(`
 	Definitions.Tables
 
-	Schema.Base Schema.Version Schema.Conversions Schema.CreatedForm Schema.NextAttr Schema.NextEvent Schema.NextProp Schema.NextSegment Schema.NextTable Schema.PersonalNames Schema.Originals BaseOptions.First
+	Schema.Base Schema.Version Schema.Conversions Schema.CreatedForm Schema.NextAttr Schema.NextEvent Schema.NextProp Schema.NextSegment Schema.NextTable Schema.PersonalNames Schema.FormerNames Schema.Originals BaseOptions.First
 	Attribute.ID Attribute.Form Property.ID Property.Form Column.Form EventType.ID EventType.IDProp EventType.IDAdded EventType.TimeForm
 	EventFeed.Since HistoryReach.Recorded HistoryReach.Known Table.ID Table.Building Table.Created
 	Segment.ID Segment.Attr Segment.Building Segment.Created Segment.LiveSince Segment.Author Segment.Type

@@ -23,6 +23,7 @@ func (x *execution) redefine(ctx context.Context, base string, edit func(*schema
 		}
 		if !x.tracksPersonalValues() {
 			forgetPersonalTracks(edited)
+			edited.FormerNames = nil
 		}
 		if err := relational.CheckNamesOfViews(edited); err != nil {
 			return nil, nil, err

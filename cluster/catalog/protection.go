@@ -23,6 +23,8 @@ const (
 	SourceSubject    SubjectKind = "source"
 	// EventSubject is an event type with the role unsubscribed. It is Dropped when it loses that role.
 	EventSubject SubjectKind = "event type"
+	// FormerNameSubject is a name that a channel or the role unsubscribed has left behind.
+	FormerNameSubject SubjectKind = "former name"
 	// ErasedTenantSubject has a store delete all protections of the tenant.
 	ErasedTenantSubject SubjectKind = "erased tenant"
 	// PrincipalSubject is a token or a user. AllPrincipalsSubject says that all have just been logged, so the others were dropped.
@@ -68,6 +70,8 @@ type Protection struct {
 	// TypeIsGone says that the event type was dropped or renamed while it had that Meaning.
 	TypeIsGone bool `json:"type_is_gone,omitempty"`
 
+	Former *schema.FormerName `json:"former,omitempty"`
+
 	Access *Access     `json:"access,omitempty"`
 	Keys   *SourceKeys `json:"keys,omitempty"`
 }
@@ -104,6 +108,11 @@ func (c *Catalog) protections(base schema.BaseID) (all []Protection) {
 		if slices.ContainsFunc(ev.Meaning.ByRole(), func(r schema.RoleValues) bool { return r.Role == schema.RoleUnsubscribed }) {
 			meaning := schema.Meaning{Role: ev.Meaning.Role, RoleBy: ev.Meaning.RoleBy, IgnoreIf: ev.Meaning.IgnoreIf}
 			all = append(all, Protection{Subject: Subject{Kind: EventSubject, Name: ev.Name}, Meaning: meaning})
+		}
+	}
+	for _, f := range sch.FormerNames {
+		if sch.GuardsMail(f.Present()) {
+			all = append(all, Protection{Subject: Subject{Kind: FormerNameSubject, Name: f.Owner + "." + f.Name}, Former: &f})
 		}
 	}
 	pausedCampaigns := map[string]bool{}

@@ -29,6 +29,11 @@ func (c *Catalog) keepProtection(index uint64, in *Command) error {
 		c.keepMask(now, *p.Mask)
 	case EventSubject:
 		c.keepRole(now, p)
+	case FormerNameSubject:
+		next := now.Clone()
+		next.Version++
+		next.NoteRename(p.Former.DataName, p.Former.Now)
+		c.replaceSchema(next)
 	case ChannelSubject:
 		change := &SegmentChange{Version: now.Version, Segment: p.Definition, Channel: p.Channel}
 		_, err = c.changeSegment(&Command{Op: OpPutSegment, Name: now.Name, Base: now.Base, Change: change})

@@ -50,7 +50,8 @@ func (c *Command) NeedsVersion() uint64 {
 		c.Protection != nil && c.Protection.Kind == RefusalsSubject && c.Protection.Name == tables.FactsTable,
 		c.Protection != nil && c.Protection.Kind == EventSubject && !c.Protection.Dropped,
 		c.Schema != nil && (slices.ContainsFunc(c.Schema.Events, hasRepeatRule) || c.Schema.TracksPersonalValues() || c.Schema.HasHistories()),
-		c.Schema != nil && c.Schema.Options.Changes.Given(),
+		c.Schema != nil && (c.Schema.Options.Changes.Given() || len(c.Schema.FormerNames) > 0),
+		c.Protection != nil && c.Protection.Kind == FormerNameSubject,
 		c.Principal != nil && c.Principal.Put != nil && (c.Principal.Put.Limits.CommitEachWrite || c.Principal.Put.Limits.IgnoreLocks):
 		return VersionOfSafeDefaults
 	case c.Source != nil && c.Source.Definition != nil:

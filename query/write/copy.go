@@ -57,7 +57,7 @@ func (m *mapper) assignColumn(n ast.Name, o typing.Operand) (err error) {
 		if err != nil || !known {
 			return err
 		}
-		if err := addInferredColumn(t, ast.Ident{Name: ast.Dotted(n.Parts), At: n.Span()}, typ); err != nil {
+		if err := addInferredColumn(m.sch, t, ast.Ident{Name: ast.Dotted(n.Parts), At: n.Span()}, typ); err != nil {
 			return err
 		}
 		m.out.NewColumns = append(m.out.NewColumns, t.Columns[len(t.Columns)-1])

@@ -199,12 +199,20 @@ func AddAttributes(sch *schema.Schema, attrs []schema.Attribute) (*schema.Schema
 		if _, ok := out.Attr(a.Name); ok {
 			continue
 		}
-		a.Inferred = !a.Personal
-		if err := addAttribute(out, diag.Span{}, a); err != nil {
+		if err := inferAttribute(out, a); err != nil {
 			return nil, err
 		}
 	}
 	return unlessSame(sch, out), nil
+}
+
+// inferAttribute adds an attribute that a write has brought.
+func inferAttribute(s *schema.Schema, a schema.Attribute) error {
+	if err := notRenamed(s, schema.ContactsOwner, a.Name); err != nil {
+		return err
+	}
+	a.Inferred = !a.Personal
+	return addAttribute(s, diag.Span{}, a)
 }
 
 // AddEvent returns the schema with an event type, and the properties that it lacks (TrackPlan.NewProps).
@@ -212,7 +220,10 @@ func AddEvent(sch *schema.Schema, name string, props []schema.Property) (*schema
 	out := edit(sch)
 	ev, ok := out.Event(name)
 	if !ok {
-		var err error
+		err := notRenamed(sch, "", name)
+		if err != nil {
+			return nil, err
+		}
 		if ev, err = addEvent(out, ast.Ident{Name: name}, "an event"); err != nil {
 			return nil, err
 		}
@@ -225,6 +236,9 @@ func addMissing(s *schema.Schema, ev *schema.EventType, props []schema.Property)
 	for _, p := range props {
 		if _, ok := ev.Prop(p.Name); ok {
 			continue
+		}
+		if err := notRenamed(s, ev.Name, p.Name); err != nil {
+			return err
 		}
 		if err := addProp(s, ev, ast.Ident{Name: p.Name}, p.Type); err != nil {
 			return err

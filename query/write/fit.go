@@ -83,7 +83,7 @@ func fitAttributes(sch *schema.Schema, fields []Field) (*schema.Schema, error) {
 	}
 	out := edit(sch)
 	for _, f := range lacking {
-		if err := addAttribute(out, diag.Span{}, schema.Attribute{Name: f.Name, Type: f.Type, Inferred: !f.Personal, Personal: f.Personal}); err != nil {
+		if err := inferAttribute(out, schema.Attribute{Name: f.Name, Type: f.Type, Personal: f.Personal}); err != nil {
 			return nil, err
 		}
 	}

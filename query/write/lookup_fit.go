@@ -27,7 +27,7 @@ func fitLookup(sch *schema.Schema, t *schema.Table, fields []Field) (*schema.Sch
 		if sch.Options.Mode == schema.Strict || !f.Type.Storable() || columnAt(t, f.Name) >= 0 {
 			continue
 		}
-		if err := addInferredColumn(t, ast.Ident{Name: f.Name}, f.Type); err != nil {
+		if err := addInferredColumn(sch, t, ast.Ident{Name: f.Name}, f.Type); err != nil {
 			return nil, err
 		}
 	}

@@ -52,7 +52,10 @@ func AddObject(sch *schema.Schema, name string, props []schema.Property) (*schem
 	out := edit(sch)
 	ev, ok := out.Event(name)
 	if !ok {
-		var err error
+		err := notRenamed(sch, "", name)
+		if err != nil {
+			return nil, err
+		}
 		if ev, err = addObject(out, ast.Ident{Name: name}); err != nil {
 			return nil, err
 		}

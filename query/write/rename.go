@@ -11,9 +11,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// Rename returns the schema in which something has its new name. The texts that name it are the caller's to rewrite. Bases are the
-// catalog's, whose names BaseName checks.
-func Rename(s *ast.Rename, sch *schema.Schema) (*schema.Schema, error) {
+func rename(s *ast.Rename, sch *schema.Schema) (*schema.Schema, error) {
 	out := edit(sch)
 	switch {
 	case s.Column != nil && s.Kind == ast.KindLookup:

@@ -104,7 +104,10 @@ func addTypedColumn(t *schema.Table, n ast.Ident, typ schema.Type) error {
 }
 
 // addInferredColumn adds a column that rows have brought.
-func addInferredColumn(t *schema.Table, n ast.Ident, typ schema.Type) error {
+func addInferredColumn(sch *schema.Schema, t *schema.Table, n ast.Ident, typ schema.Type) error {
+	if err := notRenamed(sch, t.Name, n.Name); err != nil {
+		return err
+	}
 	t.Columns = slices.Clip(t.Columns)
 	if err := addTypedColumn(t, n, typ); err != nil {
 		return err

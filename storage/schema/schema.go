@@ -442,6 +442,8 @@ type Schema struct {
 	// PersonalNames are those that a PERSONAL attribute had until it was renamed or dropped, oldest first. Programs go on sending its
 	// values under that name, so the next attribute that takes it is PERSONAL too. The slice is never changed in place.
 	PersonalNames []string `json:",omitempty"`
+	// FormerNames are oldest first, and need version 15 of the cluster. The slice is never changed in place.
+	FormerNames []FormerName `json:",omitempty"`
 	// Originals need version 15 of the cluster. The slice is never changed in place.
 	Originals []Original `json:",omitempty"`
 	// NextAttr, NextEvent and NextProp are the ids to be given next; they only rise.

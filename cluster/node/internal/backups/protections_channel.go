@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -44,6 +45,18 @@ func (pr *protector) keepChannel(ctx context.Context, sch *schema.Schema, p cata
 		return err
 	}
 	return pr.closeChannel(ctx, sch, p, misfit.Msg)
+}
+
+// keepLaterName treats a rename that the restore undoes as one back to the old name, since programs go on writing to the new one.
+func (pr *protector) keepLaterName(ctx context.Context, sch *schema.Schema, p catalog.Protection) error {
+	if p.Former == nil || p.Dropped || !sch.HasData(p.Former.DataName) || sch.HasData(p.Former.Present()) {
+		return nil
+	}
+	p.Former = &schema.FormerName{DataName: p.Former.Present(), Now: p.Former.Name}
+	if slices.Contains(sch.FormerNames, *p.Former) {
+		return nil
+	}
+	return pr.propose(ctx, p)
 }
 
 // describeReads quotes the definitions, since a rollback drops the base that has them.

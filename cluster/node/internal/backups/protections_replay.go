@@ -109,6 +109,7 @@ func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error
 		{catalog.ChannelSubject, pr.keepChannelTable},
 		{catalog.ChannelSubject, pr.keepChannel},
 		{catalog.EventSubject, pr.keepRole},
+		{catalog.FormerNameSubject, pr.keepLaterName},
 		{catalog.SourceSubject, pr.keepKeys},
 	}
 	// A channel that reads another has more Reads than that one, and so comes after it.
