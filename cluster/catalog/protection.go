@@ -23,6 +23,8 @@ const (
 	SourceSubject    SubjectKind = "source"
 	// EventSubject is an event type with the role unsubscribed. It is Dropped when it loses that role.
 	EventSubject SubjectKind = "event type"
+	// GapSubject is a Gap.
+	GapSubject SubjectKind = "gap"
 	// FormerNameSubject is a name that a channel or the role unsubscribed has left behind.
 	FormerNameSubject SubjectKind = "former name"
 	// ErasedTenantSubject has a store delete all protections of the tenant.

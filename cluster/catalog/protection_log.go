@@ -13,7 +13,7 @@ type ProtectionLog struct {
 	// Sequence is that of the last protection. It rises with each, and is at least the time in µs, so that it also rises across the
 	// restore of an older catalog.
 	Sequence int64 `json:"sequence,omitempty"`
-	// Defined is the Sequence of the last one that was of a base, and not of refusals.
+	// Defined is the Sequence of the last one that was of a base, and neither of refusals nor a gap.
 	Defined int64 `json:"defined,omitempty"`
 	// Pending are those that some store lacks, in order. Elements are never changed.
 	Pending []Protection `json:"pending,omitempty"`
@@ -46,7 +46,7 @@ func (c *Catalog) logForTenant(stamp int64, tenant TenantID, changes ...Protecti
 	log := &c.st.Protections
 	for _, p := range changes {
 		log.Sequence = max(log.Sequence+1, stamp*1000)
-		if p.Kind != RefusalsSubject && tenant != ServerTenant {
+		if p.Kind != RefusalsSubject && p.Kind != GapSubject && tenant != ServerTenant {
 			log.Defined = log.Sequence
 		}
 		p.Tenant = tenant
@@ -101,17 +101,18 @@ func (c *Catalog) watchProtections(in *Command) (logChanges func()) {
 	if in.Schema != nil {
 		base = in.Schema.Base
 	}
-	before := c.protections(base)
+	was, before := c.baseByID(base), c.protections(base)
 	if in.Restore != nil {
 		before = c.protections(in.Restore.Replaces)
 	}
 	return func() {
-		sch := c.baseByID(base)
-		changes := changesBetween(before, c.protections(base))
+		sch, after := c.baseByID(base), c.protections(base)
+		changes := changesBetween(before, after)
 		if sch != nil && c.st.Cluster >= VersionOfSafeDefaults {
 			markGoneTypes(changes, sch)
 		}
 		c.logProtections(in.stamp, sch, changes...)
+		c.logGaps(in, was, sch, before, after)
 	}
 }
 

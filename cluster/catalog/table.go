@@ -144,6 +144,11 @@ func (c *Catalog) changeTable(index uint64, in *Command) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
+	for _, t := range next.Tables {
+		if in.Op == OpPublishTable && rows[t.ID] != c.rows[next.Base][t.ID] {
+			c.logChangedTable(in.stamp, next, t.ID)
+		}
+	}
 	c.rows[next.Base] = rows
 	return Result{Schema: c.replaceSchema(next)}, nil
 }
@@ -309,6 +314,8 @@ func (c *Catalog) changeRows(index uint64, in *Command) (Result, error) {
 	c.rows[in.Base] = all
 	if i := tableAt(sch, in.Table.ID); i >= 0 && sch.Tables[i].Refusals && next != t {
 		c.logProtections(in.stamp, sch, Protection{Subject: Subject{Kind: RefusalsSubject, Name: sch.Tables[i].Name}, Rows: [][]byte{in.Table.Rows}})
+	} else if i >= 0 && next != t {
+		c.logChangedTable(in.stamp, sch, in.Table.ID)
 	}
 	if widened := c.withResolvedKeys(sch); widened != sch {
 		c.replaceSchema(widened)

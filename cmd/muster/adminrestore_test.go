@@ -20,6 +20,6 @@ func TestRestorePrintsItsWarnings(t *testing.T) {
 	muster(t, exitOK, "admin", "backup", "plan", "--from", store, "--plan", plan, "--node", "a=a:1,b=b:1,c=c:1")
 	for _, way := range [][]string{nil, {"--base", "shop"}, {"--plan", plan, "--name", "a"}} {
 		said := muster(t, exitOK, append([]string{"admin", "backup", "restore", "--from", store, "--data", t.TempDir()}, way...)...)
-		mustSay(t, said, "load the present consents", "the channel newsletter stays", "stay dropped (leaked)", "the source site keeps the key")
+		mustSay(t, said, "ALTER CHANNEL newsletter CONSENT (last(answer).given)", "the channel newsletter stays", "stay dropped (leaked)", "the source site keeps the key")
 	}
 }

@@ -38,6 +38,9 @@ const (
 	ContactScope = "contact" // its own contact alone
 )
 
+// NobodyConsents is the Text of a closed channel.
+const NobodyConsents = "FALSE"
+
 // ConsentScope returns that of a channel.
 func (s *Segment) ConsentScope() string {
 	if s.ConsentOfContact {

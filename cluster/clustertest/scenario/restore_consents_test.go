@@ -1,6 +1,7 @@
 package scenario_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -42,7 +43,8 @@ func TestRollbackKeepsNoesThatNoChannelSawAsAYes(t *testing.T) {
 	waysBack["rollback"](f, id)
 	f.reaches("a", "b", "twin")
 	f.do("DROP BASE shop")
-	f.warns(f.restore(node.OnlineRestore{Backup: id}), "load the present consents")
+	f.warns(f.restore(node.OnlineRestore{Backup: id}), "the channel mail reaches nobody")
+	f.do("ALTER CHANNEL mail CONSENT (ok)")
 	f.reaches("a", "b", "twin")
 	f.do("UPSERT CONTACT 'nulled' SET ok = TRUE")
 	f.reaches("a", "b", "nulled", "twin")
@@ -80,6 +82,9 @@ func TestRollbackKeepsNoesOutsideOfAttributes(t *testing.T) {
 			f.do("UPSERT CONTACT 'b' SET ok = TRUE")
 			f.reaches("a", "twin")
 			waysBack["undrop"](f, id)
+			if strings.Contains(c.consent, "LIST") { // the changed list has closed the channel
+				f.do("ALTER CHANNEL mail CONSENT (" + c.consent + ")")
+			}
 			f.reaches("a", "twin")
 			f.do("SUBSCRIBE CONTACT 'b' TO mail")
 			f.reaches("a", "b", "twin")

@@ -102,6 +102,10 @@ func TestNoRestoreUndoesAProtection(t *testing.T) {
 			f.do("CREATE CHANNEL news ADDRESS email CONSENT (ok); UNSUBSCRIBE CONTACT 'a' FROM news")
 			f.do("UPSERT CONTACT 'b' SET phone = '1'; CREATE CHANNEL sms ADDRESS phone CONSENT (ok)")
 			goBack(f, id)
+			if name != "rollback" && name != "copy" { // only the base could say who withdrew before this channel was created
+				f.answers("COUNT REACHABLE BY news", "0")
+				f.do("ALTER CHANNEL news CONSENT (ok) WITH (triggers = false); RESUME TRIGGER news_running")
+			}
 			f.restart()
 			f.hasOnlyStoppedSenders()
 			for _, condition := range []string{"REACHABLE BY mail", "IN SEGMENT s", "REACHABLE BY news"} {

@@ -25,12 +25,25 @@ func (w *world) planChannels() {
 	}
 }
 
-func (ch *channel) definition() string {
-	consent := ch.consentColumn() + " = 'subscribed'"
+func (ch *channel) consent() string {
 	if ch.readsAnswers {
-		consent = "last(answer).given"
+		return "last(answer).given"
 	}
-	statement := fmt.Sprintf("CREATE CHANNEL IF NOT EXISTS %s ADDRESS email CONSENT (%s) POST '%s'", ch.name, consent, ch.providerURL)
+	return ch.consentColumn() + " = 'subscribed'"
+}
+
+// reopenChannels runs what a restore prints for the channels that are newer than its backup.
+func (w *world) reopenChannels(backup *period) {
+	if !w.declared.wasSent() || w.declared.acknowledgedBy(backup.began) {
+		return
+	}
+	for _, ch := range w.channels {
+		w.tryRun(fmt.Sprintf("ALTER CHANNEL %s CONSENT (%s) WITH (triggers = false)", ch.name, ch.consent()))
+	}
+}
+
+func (ch *channel) definition() string {
+	statement := fmt.Sprintf("CREATE CHANNEL IF NOT EXISTS %s ADDRESS email CONSENT (%s) POST '%s'", ch.name, ch.consent(), ch.providerURL)
 	if ch.hasContactScope {
 		statement += " WITH (consent_scope = 'contact')"
 	}

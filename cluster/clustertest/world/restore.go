@@ -129,6 +129,7 @@ func (t turn) restoreShop(kind string, restore func() (printed []string)) {
 	t.rollbacks = append(t.rollbacks, r)
 	printed := restore()
 	r.end()
+	t.reopenChannels(r.backup)
 	for _, statement := range printed {
 		t.tryRun(statement)
 	}

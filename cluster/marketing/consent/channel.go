@@ -91,6 +91,7 @@ func (ch *channel) toBuild() built {
 		address = plan.String(ch.address.Text)
 	}
 	b := built{Definition: hashOf(ch.table, address, ch.topic, channelplan.Topic(ch.rows.No), ch.definition.ConsentOfContact), Lists: ch.rows.Lists}
+	b.IsClosed = ch.definition.Text == schema.NobodyConsents
 	if ch.rows.Listed != nil { // their plans differ with each version of a list
 		b.Definition = hashOf(b.Definition, ch.definition.Text)
 	}

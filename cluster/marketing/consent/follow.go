@@ -144,7 +144,9 @@ func (d *draft) prepare(v *view, runs [][]consentlog.Change, total int, hasFacts
 				v.dirty = append(v.dirty, c.Person)
 			}
 			if !v.isIndexed() && (isKnown || mayRecord(c) || v.mayDecline()) {
-				d.Built[v.name()] = built{d.Built[v.name()].Definition, "moved"} // only a scan finds the address that it has left
+				moved := d.Built[v.name()]
+				moved.Lists = "moved" // only a scan finds the address that it has left
+				d.Built[v.name()] = moved
 			}
 			if (!v.isIndexed() || v.rows.Latest != nil) && (isKnown || mayRecord(c)) || v.rows.Listed != nil && hasFacts(c.Is.Address) {
 				unread = append(unread, c.Person)

@@ -83,6 +83,7 @@ var unnoticed = transition.OriginOf(transition.Definition, true)
 type built struct {
 	Definition string `json:"definition"`
 	Lists      string `json:"lists,omitempty"`
+	IsClosed   bool   `json:"closed,omitempty"` // the consent is schema.NobodyConsents
 }
 
 // keeper is the only writer of a base's record. Requests that arrive while it works share their next command.

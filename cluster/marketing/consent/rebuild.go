@@ -36,7 +36,9 @@ func (k *keeper) rebuildOutdated(ctx context.Context) error {
 			origin = k.origin
 		}
 		d := k.newDraft(ctx, origin)
-		if err := d.rebuild(d.view(ch.name()), isRedefined); err != nil {
+		// Closing a channel and opening it again gives it no other consent, so its withdrawals go on standing.
+		releases := isRedefined && !was.IsClosed && !ch.built.IsClosed
+		if err := d.rebuild(d.view(ch.name()), isRedefined, releases); err != nil {
 			return err
 		}
 		if isRedefined {
@@ -69,8 +71,9 @@ func (d *draft) emptyTable(name string) error {
 	return nil
 }
 
-// rebuild computes the whole cache of a channel. isRedefined says that its address or its consent is new.
-func (d *draft) rebuild(v *view, isRedefined bool) error {
+// rebuild computes the whole cache of a channel. isRedefined says that its address or its consent is new, and releases that
+// this ends the withdrawals from other consents.
+func (d *draft) rebuild(v *view, isRedefined, releases bool) error {
 	if isRedefined {
 		if err := d.blockSuppressed(v); err != nil {
 			return err
@@ -81,7 +84,7 @@ func (d *draft) rebuild(v *view, isRedefined bool) error {
 			return err
 		}
 		for _, person := range personsAmong(page) {
-			d.reconcile(v, person, isRedefined)
+			d.reconcile(v, person, releases)
 			if err := d.flushIfFull(); err != nil {
 				return err
 			}
@@ -118,7 +121,7 @@ func personsAmong(keys []int64) []int64 {
 }
 
 // reconcile records what the log would have said of a person, had it seen how they came to be as they are.
-func (d *draft) reconcile(v *view, person int64, isRedefined bool) {
+func (d *draft) reconcile(v *view, person int64, releases bool) {
 	h := v.byPerson[person]
 	if !h.exists() {
 		hasWithdrawn := slices.ContainsFunc(d.row(person), func(f tables.Fact) bool { return f.Kind == tables.Withdrawal })
@@ -133,7 +136,7 @@ func (d *draft) reconcile(v *view, person int64, isRedefined bool) {
 	}
 	d.recognise(h.Recipient)
 	d.completeAddress(v, h.Recipient)
-	if !isRedefined || h.answer == no || h.rowsSayNo || h.rowsDecline {
+	if !releases || h.answer == no || h.rowsSayNo || h.rowsDecline {
 		return
 	}
 	isOfOtherConsent := func(f tables.Fact) bool {

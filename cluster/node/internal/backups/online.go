@@ -63,7 +63,7 @@ type onlineRestore struct {
 	protector    *protector
 	persons      []int64 // of a copy: the scalar.PersonKey of each contact
 	consents     ConsentChanges
-	hasAllNoes   bool // the consents of all channels were compared with those of original
+	hasCompared  bool // the consents were compared with those of original
 }
 
 // publishAttempts is how often a restore catches up with the erasures that came meanwhile.

@@ -11,6 +11,7 @@ import (
 )
 
 // The ledger has a false consent only if a channel saw it true before. So while the base is still here, a restore reads the others there.
+// Without it, the channels that may have such others are closed (protections_gaps.go).
 
 // ConsentChanges is what has happened to the consents that are true in a backup.
 type ConsentChanges struct {
@@ -24,7 +25,12 @@ type ConsentChanges struct {
 func (o *onlineRestore) keepLaterNoes(ctx context.Context) error {
 	if err := o.compareConsents(ctx); err != nil {
 		// A damaged base is a reason to restore it.
-		o.protector.note("the present consents could not be read, so some that are false may be true again: %v", err)
+		o.protector.note("the present consents could not be read, so only those in the ledger are kept: %v", err)
+	}
+	if !o.hasCompared {
+		if err := o.protector.closeGaps(ctx, o.isComplete()); err != nil {
+			return err
+		}
 	}
 	if err := o.protector.keepRefusals(ctx, nil, o.consents.Missing); err != nil {
 		return err
@@ -42,7 +48,7 @@ func (o *onlineRestore) compareConsents(ctx context.Context) (err error) {
 		return nil
 	}
 	o.consents, err = o.host.CompareConsents(ctx, o.original, restored)
-	o.hasAllNoes = err == nil && len(o.protector.closed) == 0
+	o.hasCompared = err == nil
 	return err
 }
 

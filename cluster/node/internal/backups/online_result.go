@@ -12,9 +12,6 @@ import (
 	"github.com/musterdb/muster/query/write"
 )
 
-// unrecordedNoes is the warning of a restore that has only the ledger to go by.
-const unrecordedNoes = "a consent that became false after the backup is true again, unless a channel had seen it true, and does not read it from a list; load the present consents before you send"
-
 // result tells the operator what is left to do.
 func (o *onlineRestore) result() RestoredBase {
 	done := RestoredBase{Backup: o.source.from.ID, Base: o.job.As, Spread: o.target.Options.Spread}
@@ -32,9 +29,6 @@ func (o *onlineRestore) result() RestoredBase {
 	if o.replaces != 0 && !o.isComplete() {
 		done.warn("all writes since the backup are undone, %s", o.describeKeptChoices())
 	}
-	if o.original == nil && !o.isComplete() && hasChannels(o.cat.BaseByID(o.target.Base)) {
-		done.warn(unrecordedNoes)
-	}
 	return done
 }
 
@@ -51,7 +45,7 @@ func (o *onlineRestore) describeChangedDefinitions(done *RestoredBase) {
 }
 
 func (o *onlineRestore) describeKeptChoices() string {
-	if !o.hasAllNoes {
+	if !o.hasCompared || len(o.protector.closed) > 0 {
 		return "also those to attributes that hold consent; erasures and the unsubscribes of channels are kept"
 	}
 	return "but erasures and the unsubscribes of channels are kept; a withdrawn consent stays refused on its channel until it is written as true again"

@@ -37,7 +37,7 @@ func (pr *protector) keepChannel(ctx context.Context, sch *schema.Schema, p cata
 	}
 	err := pr.putChannel(ctx, p, p.Definition.Address, p.Definition.Text, *p.Channel)
 	if err == nil {
-		pr.note("the channel %s stays as it was defined after the backup", phrase.Name(p.Name))
+		pr.noteLaterChannel(sch, p.Definition)
 		return nil
 	}
 	misfit, explained := errors.AsType[*diag.Error](err)
@@ -45,6 +45,19 @@ func (pr *protector) keepChannel(ctx context.Context, sch *schema.Schema, p cata
 		return err
 	}
 	return pr.closeChannel(ctx, sch, p, misfit.Msg)
+}
+
+// noteLaterChannel takes the schema from before the channel got its later definition.
+func (pr *protector) noteLaterChannel(sch *schema.Schema, later *schema.Segment) {
+	name := phrase.Name(later.Name)
+	switch old, declared := sch.Channel(later.Name); {
+	case later.Text != schema.NobodyConsents:
+		pr.note("the channel %s stays as it was defined after the backup", name)
+	case declared && old.Text != later.Text:
+		pr.note("the channel %s reaches nobody, because it was closed after the backup; load the present consents, and then run %s", name, reopening(old))
+	default:
+		pr.note("the channel %s reaches nobody, as it was defined after the backup", name)
+	}
 }
 
 // keepLaterName treats a rename that the restore undoes as one back to the old name, since programs go on writing to the new one.
@@ -93,20 +106,19 @@ func (pr *protector) hasChannel(sch *schema.Schema, p catalog.Protection) bool {
 }
 
 func (pr *protector) closeChannel(ctx context.Context, sch *schema.Schema, p catalog.Protection, why string) error {
-	const nobody = "FALSE"
 	pr.closed[p.Name] = true
 	pr.note("the channel %s reaches nobody, because its later definition does not fit the backup (%s); add what it needs, and define it again with its options: ADDRESS %s CONSENT (%s)",
 		phrase.Name(p.Name), why, phrase.WholeName(p.Definition.Address), p.Definition.Text)
 	old, declared := sch.Channel(p.Name)
 	if settings := pr.cat.Channel(pr.base, p.Name); declared && settings != nil {
-		return pr.putChannel(ctx, p, old.Address, nobody, *settings)
+		return pr.putChannel(ctx, p, old.Address, schema.NobodyConsents, *settings)
 	}
 	settings := *p.Channel
 	settings.Guards = nil // they may read what the backup lacks
-	if pr.putChannel(ctx, p, p.Definition.Address, nobody, settings) == nil {
+	if pr.putChannel(ctx, p, p.Definition.Address, schema.NobodyConsents, settings) == nil {
 		return nil
 	}
-	return pr.putChannel(ctx, p, "id", nobody, settings) // every base has this one
+	return pr.putChannel(ctx, p, "id", schema.NobodyConsents, settings) // every base has this one
 }
 
 // putChannel binds a channel to the restored base, and stores it.

@@ -24,6 +24,8 @@ type protector struct {
 	notes []string
 	// closed has the channels whose later definitions do not fit the backup.
 	closed map[string]bool
+	// gaps has the catalog.Gap of each channel since the backup.
+	gaps map[catalog.Subject]bool
 	// stopped has the triggers, campaigns and sources that are not to be resumed, each with the reason.
 	stopped map[catalog.Subject]string
 	// yeses are those in the ledger, which keepRefusals has left out.
@@ -37,16 +39,14 @@ func silentReplay() *catalog.Operation {
 }
 
 func (rs *Restorer) newProtector(base schema.BaseID) *protector {
-	return &protector{Restorer: rs, base: base, catalogHost: rs.host, closed: map[string]bool{}, stopped: map[catalog.Subject]string{}}
+	return &protector{
+		Restorer: rs, base: base, catalogHost: rs.host,
+		closed: map[string]bool{}, gaps: map[catalog.Subject]bool{}, stopped: map[catalog.Subject]string{},
+	}
 }
 
 // replayProtections is for the restore of a data folder.
 func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) error {
-	defer func() { // the replay may add channels
-		if slices.ContainsFunc(rs.cat.Bases(), hasChannels) {
-			rs.cfg.Logger.Warn(unrecordedNoes)
-		}
-	}()
 	all, err := decodeProtections(stored.Protections...)
 	if err != nil {
 		return err
@@ -76,7 +76,7 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 		}
 		pr := rs.newProtector(sch.Base)
 		inBackup := rs.cat.Tables(sch).Facts()
-		err := pr.keep(ctx, own)
+		err := pr.keepInFolder(ctx, sch, own)
 		if err == nil {
 			err = pr.followRestore(ctx, Restoration{InBackup: inBackup, Yeses: pr.yeses, IsFolder: true})
 		}
@@ -95,6 +95,14 @@ func (rs *Restorer) replayProtections(ctx context.Context, stored storedLedger) 
 
 func hasChannels(sch *schema.Schema) bool { return sch != nil && len(sch.Channels) > 0 }
 
+// keepInFolder is keep for a restored folder, which has no base to compare its consents with.
+func (pr *protector) keepInFolder(ctx context.Context, sch *schema.Schema, later []catalog.Protection) error {
+	if err := pr.keep(ctx, later); err != nil {
+		return err
+	}
+	return pr.closeGaps(ctx, sch.Options.Frozen)
+}
+
 // keep takes protections in their order.
 func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error {
 	later = catalog.MergeProtections(later)
@@ -105,6 +113,7 @@ func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error
 		keep func(context.Context, *schema.Schema, catalog.Protection) error
 	}{
 		{catalog.RefusalsSubject, pr.keepRefusals},
+		{catalog.GapSubject, pr.noteGap},
 		{catalog.AttributeSubject, pr.keepMask},
 		{catalog.ChannelSubject, pr.keepChannelTable},
 		{catalog.ChannelSubject, pr.keepChannel},

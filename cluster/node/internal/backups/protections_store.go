@@ -186,5 +186,8 @@ func protectionsAfter(cat *catalog.Catalog, sch *schema.Schema, objects [][]byte
 			err = cmp.Or(err, later[i].OmitStoredRows(cat.Tables(sch).Table(id)))
 		}
 	}
+	if sch != nil {
+		later = append(later, unloggedGaps(cat, sch, later)...)
+	}
 	return later, err
 }

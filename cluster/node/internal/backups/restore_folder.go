@@ -167,12 +167,18 @@ func (r *restoration) write(ctx context.Context, dir string) error {
 // laterProtections returns those that the server and its bases got after the backup.
 func (r *restoration) laterProtections(ctx context.Context) ([]catalog.Protection, error) {
 	tenants, err := r.store.ProtectedTenants(ctx, r.from.Salt)
-	if err != nil || len(tenants) == 0 {
+	if err != nil {
 		return nil, err
 	}
 	opened := *r // a catalog that nothing changes is copied as it is
 	if err := opened.openCatalog(ctx); err != nil {
 		return nil, err
+	}
+	read := func(tenant catalog.TenantID) ([][]byte, error) {
+		if _, isProtected := tenants[string(tenant)]; !isProtected {
+			return nil, nil
+		}
+		return opened.storedProtections(ctx, string(tenant))
 	}
 	var all []catalog.Protection
 	bases := map[string]*schema.Schema{string(catalog.ServerTenant): nil}
@@ -181,12 +187,9 @@ func (r *restoration) laterProtections(ctx context.Context) ([]catalog.Protectio
 			bases[string(opened.cat.Tenant(sch))] = sch
 		}
 	}
-	for _, tenant := range slices.Sorted(maps.Keys(tenants)) {
-		sch, isRestored := bases[tenant]
-		if !isRestored {
-			continue
-		}
-		objects, err := opened.storedProtections(ctx, tenant)
+	for _, tenant := range slices.Sorted(maps.Keys(bases)) {
+		sch := bases[tenant]
+		objects, err := read(catalog.TenantID(tenant))
 		if err != nil {
 			return nil, err
 		}

@@ -78,9 +78,6 @@ func (r *restoration) describeReplay(ctx context.Context, later map[catalog.Tena
 			return warnings, err
 		}
 	}
-	if slices.ContainsFunc(r.cat.Bases(), hasChannels) {
-		warnings = append(warnings, unrecordedNoes)
-	}
 	return warnings, nil
 }
 
@@ -94,5 +91,5 @@ func (pr *protector) foresee(ctx context.Context, sch *schema.Schema, erasures [
 		return nil
 	}
 	// Refusals may be many, and cause no note.
-	return pr.keep(ctx, slices.DeleteFunc(later, func(p catalog.Protection) bool { return p.Kind == catalog.RefusalsSubject }))
+	return pr.keepInFolder(ctx, sch, slices.DeleteFunc(later, func(p catalog.Protection) bool { return p.Kind == catalog.RefusalsSubject }))
 }
