@@ -502,6 +502,8 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 	c.noteDropped(s, false)
 	if len(in.Backups.Ledger) > 0 {
 		c.logErasedTenant(in.stamp, s)
+	} else {
+		c.logSurvivors(in.stamp, s, false)
 	}
 	c.st.Backups.Ledger = append(c.st.Backups.Ledger, in.Backups.Ledger...)
 	c.forgetBase(s)
@@ -549,6 +551,7 @@ func (c *Catalog) renameBase(in *Command) (Result, error) {
 	renamed.Version++
 	c.removeBase(in.Name)
 	c.addBase(renamed)
+	c.logSuccessions(in.stamp, renamed)
 	return Result{Schema: renamed}, nil
 }
 

@@ -23,6 +23,9 @@ const (
 	SourceSubject    SubjectKind = "source"
 	// EventSubject is an event type with the role unsubscribed. It is Dropped when it loses that role.
 	EventSubject SubjectKind = "event type"
+	// SuccessorSubject and SurvivorSubject are copies of the tenant (protection_copies.go).
+	SuccessorSubject SubjectKind = "successor"
+	SurvivorSubject  SubjectKind = "survivor"
 	// GapSubject is a Gap.
 	GapSubject SubjectKind = "gap"
 	// FormerNameSubject is a name that a channel or the role unsubscribed has left behind.
@@ -73,6 +76,7 @@ type Protection struct {
 	TypeIsGone bool `json:"type_is_gone,omitempty"`
 
 	Former *schema.FormerName `json:"former,omitempty"`
+	Copy   *CopyLink          `json:"copy,omitempty"`
 
 	Access *Access     `json:"access,omitempty"`
 	Keys   *SourceKeys `json:"keys,omitempty"`

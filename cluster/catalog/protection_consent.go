@@ -23,6 +23,8 @@ const (
 	GapOfThaw
 	// GapOfOlderRelease is never logged. Before VersionOfSafeDefaults, no gap was, and only attributes were watched.
 	GapOfOlderRelease
+	// GapOfErasedSuccessor is never logged either. The erasure of a successor deletes its opt-outs from the ledger.
+	GapOfErasedSuccessor
 )
 
 // On returns the protection of a gap.

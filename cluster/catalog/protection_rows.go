@@ -177,3 +177,26 @@ func (p *Protection) WithoutData() (yeses tables.Facts, _ error) {
 	p.Rows = kept.flush()
 	return yeses, nil
 }
+
+// KeepRefusalsSince leaves of a protection of facts only the refusals that were recorded from an instant on, in ms.
+func (p *Protection) KeepRefusalsSince(ms int64) error {
+	var kept pieceEncoder
+	for _, piece := range p.Rows {
+		ch, err := tables.Decode(piece)
+		if err != nil {
+			return err
+		}
+		for i := range ch.Rows {
+			key, facts, err := ch.Rows[i].Facts()
+			if err != nil {
+				return err
+			}
+			facts = slices.DeleteFunc(facts, func(f tables.Fact) bool { return !f.Refuses() || f.Is(tables.TakesBack) || f.Recorded() < ms })
+			if len(facts) > 0 {
+				kept.add(facts.Row(key))
+			}
+		}
+	}
+	p.Rows = kept.flush()
+	return nil
+}

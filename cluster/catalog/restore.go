@@ -33,6 +33,10 @@ type RestoreChange struct {
 	LedgerBytes int `json:"ledger_bytes,omitempty"`
 	// Defined is the same for ProtectionLog.Defined.
 	Defined int64 `json:"defined,omitempty"`
+	// Succeeds has the dropped copies that had taken the base's place, and whose place it takes in turn.
+	Succeeds []TenantID `json:"succeeds,omitempty"`
+	// OutlivesOriginal says that the base is a copy of a tenant that was dropped here.
+	OutlivesOriginal bool `json:"outlives_original,omitempty"`
 }
 
 // Restoring is a restore that is under way. One that was handed out is never changed, only replaced.
@@ -179,6 +183,9 @@ func (c *Catalog) publishRestore(index uint64, in *Command) error {
 	}
 	c.removeBase(hidden.Name)
 	c.addBase(sch)
+	if old == nil {
+		c.logLinksOfRestored(in, sch)
+	}
 	delete(c.st.Operations, sch.Base)
 	c.dropKeysInUse(sch.Base)
 	delete(c.st.Restoring, sch.Base)

@@ -66,9 +66,13 @@ type Copy struct {
 }
 
 // CopiesOf returns the copies of a base's tenant, in the order of their ids.
-func (c *Catalog) CopiesOf(sch *schema.Schema) (copies []Copy) {
+func (c *Catalog) CopiesOf(sch *schema.Schema) []Copy {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
+	return c.copiesOf(sch)
+}
+
+func (c *Catalog) copiesOf(sch *schema.Schema) (copies []Copy) {
 	tenant := string(c.tenant(sch))
 	for _, other := range c.st.Bases {
 		for _, o := range other.Originals {

@@ -52,6 +52,7 @@ func (c *Command) NeedsVersion() uint64 {
 		c.Schema != nil && (slices.ContainsFunc(c.Schema.Events, hasRepeatRule) || c.Schema.TracksPersonalValues() || c.Schema.HasHistories()),
 		c.Schema != nil && (c.Schema.Options.Changes.Given() || len(c.Schema.FormerNames) > 0),
 		c.Protection != nil && c.Protection.Kind == FormerNameSubject,
+		c.Restore != nil && (c.Restore.Succeeds != nil || c.Restore.OutlivesOriginal),
 		c.Principal != nil && c.Principal.Put != nil && (c.Principal.Put.Limits.CommitEachWrite || c.Principal.Put.Limits.IgnoreLocks):
 		return VersionOfSafeDefaults
 	case c.Source != nil && c.Source.Definition != nil:

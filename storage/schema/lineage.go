@@ -37,14 +37,16 @@ func (s *Schema) Scoped(hash [16]byte) [16]byte {
 type Original struct {
 	Tenant string
 	Taken  int64 // when the backup was made, ms
+	// Names are those that the tenant had in the backup, and when it was copied. They are nil if the backup is another database's.
+	Names []string `json:",omitempty"`
 	// Segment and Attr are taken from the counters of the copy's schema, as those of a static segment are.
 	Segment SegmentID
 	Attr    AttrID
 }
 
 // AddOriginal takes the ids for the marks of a copy, and returns their attribute.
-func (s *Schema) AddOriginal(tenant string, taken int64) AttrID {
-	added := Original{Tenant: tenant, Taken: taken, Segment: max(s.NextSegment, 1), Attr: s.NextAttr}
+func (s *Schema) AddOriginal(tenant string, taken int64, names []string) AttrID {
+	added := Original{Tenant: tenant, Taken: taken, Names: names, Segment: max(s.NextSegment, 1), Attr: s.NextAttr}
 	s.NextSegment = added.Segment + 1
 	s.NextAttr++
 	s.Originals = append(s.Originals[:len(s.Originals):len(s.Originals)], added)

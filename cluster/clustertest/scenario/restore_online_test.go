@@ -241,7 +241,7 @@ func TestCopyOfADroppedBaseLeavesItsBackupsAlone(t *testing.T) {
 					f.do("DROP BASE shop")
 				case "copy":
 					done := f.restore(node.OnlineRestore{As: "shop_before"})
-					if !strings.Contains(fmt.Sprint(done.Warnings), "do not reach the backups of shop") {
+					if said := fmt.Sprint(done.Warnings); !strings.Contains(said, "do not reach its backups") && !strings.Contains(said, "DROP BASE shop_before NOW") {
 						t.Errorf("the copy has the warnings %q", done.Warnings)
 					}
 				case "discard":

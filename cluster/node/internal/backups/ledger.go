@@ -112,6 +112,7 @@ func (k *Keeper) Record(ctx context.Context, entries func(backup.Salt) backup.Le
 			return err
 		}
 	}
+	k.awaitLinks(ctx)
 	k.sendErasuresToFolders(ctx)
 	return k.sendErasures(ctx, ledgerTimeout, func(catalog.BackupStore) bool { return true })
 }

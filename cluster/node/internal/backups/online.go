@@ -64,6 +64,10 @@ type onlineRestore struct {
 	persons      []int64 // of a copy: the scalar.PersonKey of each contact
 	consents     ConsentChanges
 	hasCompared  bool // the consents were compared with those of original
+	// hasStandIn says that a copy has stood in for the tenant. links has those whose erasures count (protections_copies.go).
+	hasStandIn bool
+	links      []catalog.Protection
+	succeeds   []catalog.TenantID // see catalog.RestoreChange
 }
 
 // publishAttempts is how often a restore catches up with the erasures that came meanwhile.
@@ -229,9 +233,10 @@ func (o *onlineRestore) publish(ctx context.Context) error {
 	if o.replaces != 0 && o.isComplete() {
 		step.FrozenAt = o.original.Version
 	}
-	if err := o.keepStoredProtections(ctx); err != nil {
+	if err := o.keepStoredProtections(ctx, later); err != nil {
 		return err
 	}
+	step.Succeeds, step.OutlivesOriginal = o.succeeds, o.outlivesOriginal()
 	seen := 0
 	for attempt := range publishAttempts {
 		own := o.cat.Backups().Ledger
@@ -289,16 +294,23 @@ func (o *onlineRestore) replay(ctx context.Context, later backup.Ledger) error {
 		return err
 	}
 	entries := byBase(later)
-	note, err := o.eraseHeirs(ctx, o.target, o.source.from.Salt, entries[o.source.base.LedgerID()])
-	if err != nil {
-		return err
+	if o.job.asksForCopy() {
+		withoutSuppressionsOfSurvivors(entries, o.links)
 	}
-	if note != "" {
-		o.protector.note("%s", note)
+	for _, some := range erasuresOf(entries, o.source.base, o.links) {
+		note, err := o.eraseHeirs(ctx, o.target, o.source.from.Salt, some)
+		if err != nil {
+			return err
+		}
+		if note != "" {
+			o.protector.note("%s", note)
+		}
 	}
 	for _, b := range o.bases() {
-		if err := o.replayEntries(ctx, b.to, o.source.from.Salt, entries[b.from.LedgerID()]); err != nil {
-			return err
+		for _, some := range erasuresOf(entries, b.from, o.links) {
+			if err := o.replayEntries(ctx, b.to, o.source.from.Salt, some); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

@@ -27,7 +27,7 @@ func (o *onlineRestore) keepLaterNoes(ctx context.Context) error {
 		// A damaged base is a reason to restore it.
 		o.protector.note("the present consents could not be read, so only those in the ledger are kept: %v", err)
 	}
-	if !o.hasCompared {
+	if !o.hasCompared || o.hasStandIn { // the original knows nothing of the consents in a copy
 		if err := o.protector.closeGaps(ctx, o.isComplete()); err != nil {
 			return err
 		}

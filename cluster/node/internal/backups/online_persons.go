@@ -19,7 +19,14 @@ func (o *onlineRestore) addOriginal() schema.AttrID {
 	if len(o.persons) == 0 || !o.idHoldsHere() || o.cat.ClusterVersion() < catalog.VersionOfSafeDefaults {
 		return 0
 	}
-	return o.target.AddOriginal(string(o.sourceTenant()), o.source.from.Time.UnixMilli())
+	var names []string
+	if o.sameDatabase {
+		names = append(names, o.job.Base)
+	}
+	if o.original != nil && o.original.Name != o.job.Base {
+		names = append(names, o.original.Name)
+	}
+	return o.target.AddOriginal(string(o.sourceTenant()), o.source.from.Time.UnixMilli(), names)
 }
 
 // collectPersons takes nil for a group that has no shard of the base.

@@ -23,8 +23,10 @@ func (o *onlineRestore) result() RestoredBase {
 	if o.original != nil && o.replaces == 0 {
 		done.warn("this is a copy of %s: unsubscribes there do not reach it, and its triggers would mail the same people", phrase.Name(o.original.Name))
 	}
-	if o.sameDatabase && o.job.asksForCopy() {
-		done.warn("erasures in this copy do not reach the backups of %s, even if it is renamed; --replace restores the base itself", phrase.Name(o.job.Base))
+	if o.outlivesOriginal() {
+		done.warn("%s is gone, so erasures and opt-outs in this copy count for its backups; if the copy is a test, end it with DROP BASE %s NOW", phrase.Name(o.job.Base), phrase.Name(o.job.As))
+	} else if o.original != nil && o.job.asksForCopy() {
+		done.warn("while %s exists, erasures in this copy do not reach its backups, unless the copy takes that name; --replace restores the base itself", phrase.Name(o.job.Base))
 	}
 	if o.replaces != 0 && !o.isComplete() {
 		done.warn("all writes since the backup are undone, %s", o.describeKeptChoices())

@@ -79,7 +79,11 @@ func (pr *protector) closeGaps(ctx context.Context, wasFrozen bool) error {
 // whyIncomplete returns "" if the ledger has all opt-outs of a channel. isLastState says that the base took no write after the backup.
 func (pr *protector) whyIncomplete(ch *schema.Segment, e channelplan.Exposure, isLastState bool) string {
 	switch {
-	case ch.Text == schema.NobodyConsents, e == channelplan.Exposure{}:
+	case ch.Text == schema.NobodyConsents:
+		return ""
+	case pr.hasGap(catalog.GapOfErasedSuccessor, ""):
+		return "the copy that had taken the place of this base was erased"
+	case e == channelplan.Exposure{}:
 		return ""
 	case pr.hasGap(catalog.GapOfDefinition, ch.Name):
 		return "it has not had this consent all the time since the backup"

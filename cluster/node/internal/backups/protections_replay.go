@@ -113,6 +113,8 @@ func (pr *protector) keep(ctx context.Context, later []catalog.Protection) error
 		keep func(context.Context, *schema.Schema, catalog.Protection) error
 	}{
 		{catalog.RefusalsSubject, pr.keepRefusals},
+		{catalog.SuccessorSubject, pr.noteCopy},
+		{catalog.SurvivorSubject, pr.noteCopy},
 		{catalog.GapSubject, pr.noteGap},
 		{catalog.AttributeSubject, pr.keepMask},
 		{catalog.ChannelSubject, pr.keepChannelTable},

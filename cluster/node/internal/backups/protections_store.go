@@ -39,8 +39,16 @@ func (k *Keeper) AwaitProtections(ctx context.Context, base schema.BaseID) {
 func (k *Keeper) AwaitRevocations(ctx context.Context) { k.awaitTenant(ctx, catalog.ServerTenant) }
 
 func (k *Keeper) awaitTenant(ctx context.Context, tenant catalog.TenantID) {
+	k.await(ctx, func(p catalog.Protection) bool { return p.Tenant == tenant })
+}
+
+// awaitLinks is for an erasure, which reaches the backups of an original only by these.
+func (k *Keeper) awaitLinks(ctx context.Context) {
+	k.await(ctx, func(p catalog.Protection) bool { return p.IsLink() })
+}
+
+func (k *Keeper) await(ctx context.Context, isOwn func(catalog.Protection) bool) {
 	log := k.cat.ProtectionLog()
-	isOwn := func(p catalog.Protection) bool { return p.Tenant == tenant }
 	lacksSome := func(s catalog.BackupStore) bool {
 		return isWell(s) && slices.ContainsFunc(log.After(s.Protected), isOwn)
 	}

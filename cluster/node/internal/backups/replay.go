@@ -44,19 +44,31 @@ func (rs *Restorer) replayErasures(ctx context.Context, stored storedLedger) err
 	if err := rs.replayErasedBases(ctx, later); err != nil {
 		return err
 	}
-	entries := byBase(later)
+	protections, err := decodeProtections(stored.Protections...)
+	if err != nil {
+		return err
+	}
+	entries, links := byBase(later), byTenant(protections)
+	erasuresIn := func(sch *schema.Schema) [][]backup.Erasure {
+		owner := cmp.Or(rs.cat.BaseByID(catalog.AnnexOf(sch.Name)), sch)
+		return erasuresOf(entries, sch, links[rs.cat.Tenant(owner)])
+	}
 	for _, sch := range rs.cat.Bases() {
-		note, err := rs.eraseHeirs(ctx, sch, salt, entries[sch.LedgerID()])
-		if err != nil {
-			return err
-		}
-		if note != "" {
-			rs.cfg.Logger.Warn(note, "base", sch.Name)
+		for _, some := range erasuresIn(sch) {
+			note, err := rs.eraseHeirs(ctx, sch, salt, some)
+			if err != nil {
+				return err
+			}
+			if note != "" {
+				rs.cfg.Logger.Warn(note, "base", sch.Name)
+			}
 		}
 	}
 	for _, sch := range rs.cat.Bases() {
-		if err := rs.replayEntries(ctx, sch, salt, entries[sch.LedgerID()]); err != nil {
-			return err
+		for _, some := range erasuresIn(sch) {
+			if err := rs.replayEntries(ctx, sch, salt, some); err != nil {
+				return err
+			}
 		}
 	}
 	if stored.ForeignSalt != "" { // they are another database's

@@ -197,6 +197,10 @@ func (r *restoration) laterProtections(ctx context.Context) ([]catalog.Protectio
 		if err != nil {
 			return nil, err
 		}
+		later, _, err = copyReader{cat: opened.cat, erasures: r.extra[ledgerName], objects: read}.follow(later)
+		if err != nil {
+			return nil, err
+		}
 		all = append(all, later...)
 	}
 	return all, nil
