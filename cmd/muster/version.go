@@ -13,7 +13,7 @@ import (
 )
 
 // release is the version of the packages. The Makefile reads it from this line, and docs/CHANGELOG.md has a heading for it.
-const release = "0.3.0"
+const release = "0.4.0"
 
 // version is what the program calls itself. `make packages` and the Containerfile set it to release at link time.
 var version = release + "-dev"

@@ -87,7 +87,7 @@ spec:
       containers:
         - name: muster
           # Put the name here under which you have pushed the image.
-          image: muster:0.3.0
+          image: muster:0.4.0
           args:
             - serve
             - --http=0.0.0.0:7070

@@ -22,7 +22,7 @@ import (
 const (
 	magic = "PAR1"
 	// createdBy has the form that the format prescribes. Some readers ignore the statistics of a file with another.
-	createdBy = "muster version 0.3.0"
+	createdBy = "muster version 0.4.0"
 
 	// A row group is held in memory until it is whole. It ends at so many rows, or once its values have so many bytes.
 	groupRows  = 1 << 20
