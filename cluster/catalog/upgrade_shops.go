@@ -5,9 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/musterdb/muster/query/ast"
-	"github.com/musterdb/muster/query/lex"
-	"github.com/musterdb/muster/query/parse"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -27,6 +24,16 @@ func (t *Trigger) IsPausedForCopiedOptOuts() bool {
 	return strings.HasPrefix(t.Reason, pausedForCopiedOptOuts)
 }
 
+// StillCopiesOptOuts says whether a source must go on copying, because the triggers that rely on that are not paused yet.
+func (c *Catalog) StillCopiesOptOuts(src *Source, sch *schema.Schema) bool {
+	return c.ClusterVersion() < VersionOfSafeDefaults && copiedOptOuts(src, sch)
+}
+
+// copiedOptOuts is the rule before VersionOfSafeDefaults. The option counted only once there was a channel for email.
+func copiedOptOuts(src *Source, sch *schema.Schema) bool {
+	return src.Options["preset"] == "shopify" && (src.Options[FormerOptionCopyOptOuts] == "" || channelsForEmail(src, sch) == nil)
+}
+
 // migrateShops is called before the cluster reaches VersionOfSafeDefaults.
 func (c *Catalog) migrateShops() {
 	if c.st.Cluster >= VersionOfSafeDefaults {
@@ -34,41 +41,32 @@ func (c *Catalog) migrateShops() {
 	}
 	for _, sch := range c.st.Bases {
 		for i, src := range c.st.Sources[sch.Base] {
-			switch {
-			case src.Options[FormerOptionCopyOptOuts] != "":
+			if copiedOptOuts(src, sch) {
+				c.pauseReadersOfCopies(src, sch)
+			}
+			if src.Options[FormerOptionCopyOptOuts] != "" {
 				next := *src
 				next.Options = maps.Clone(src.Options)
 				delete(next.Options, FormerOptionCopyOptOuts)
 				next.Revision++
 				c.st.Sources[sch.Base][i] = &next
 				c.signalSourcesRevised()
-			case src.Options["preset"] == "shopify" && src.Options["channel"] == "":
-				c.pauseReadersOfCopies(src, sch)
 			}
 		}
 	}
 }
 
-// pauseReadersOfCopies pauses nothing if the source goes on copying, which is when no channel has its address, or one computes that.
+// pauseReadersOfCopies pauses the triggers that select by the consent, and that no channel keeps from the address of an opt-out.
 func (c *Catalog) pauseReadersOfCopies(src *Source, sch *schema.Schema) {
-	addresses := append(attributesOfField(src, "email"), src.FindsBy)
-	var channels []string
-	for i := range sch.Channels {
-		ch := &sch.Channels[i]
-		if value, isComputed := sch.Value(ch.Address); isComputed && readsOf(sch, value).hasAny(addresses) {
-			return
-		}
-		if slices.Contains(addresses, ch.Address) {
-			channels = append(channels, ch.Name)
-		}
-	}
-	if channels == nil {
-		return
+	channels, forEmail := ChannelsOfOptOuts(src, sch), channelsForEmail(src, sch)
+	missesOptOuts := func(name string) bool {
+		return !slices.Contains(channels, name) && slices.ContainsFunc(forEmail, func(ch *schema.Segment) bool { return ch.Name == name })
 	}
 	consents := attributesOfField(src, "email_consent")
 	for i, t := range c.st.Triggers[sch.Base] {
+		isGuarded := t.OnDeclaredChannel() && !slices.ContainsFunc(t.DeclaredChannels(), missesOptOuts)
 		// A trigger that only reports who leaves mails no subscriber, and may be what tells a provider of opt-outs.
-		if t.OnDeclaredChannel() || !t.Entered && t.OnEvent == nil || t.IsPausedForCopiedOptOuts() {
+		if isGuarded || !t.Entered && t.OnEvent == nil || t.IsPausedForCopiedOptOuts() {
 			continue
 		}
 		reads := readsOf(sch, conditionsOf(t, sch)...)
@@ -84,24 +82,6 @@ func (c *Catalog) pauseReadersOfCopies(src *Source, sch *schema.Schema) {
 		c.st.Triggers[sch.Base][i] = &next
 		c.signalRevised(sch.Base)
 	}
-}
-
-// attributesOfField returns the attributes that a shop's source may write from one field of its customers.
-func attributesOfField(src *Source, field string) []string {
-	stmt, err := parse.Statement("CREATE SOURCE s WEBHOOK INTO " + lex.Quote(src.Target, '"') + " " + src.Mapping)
-	if err != nil { // such a source writes nothing
-		return nil
-	}
-	attributes := []string{field}
-	for _, entry := range stmt.(*ast.CreateSource).Copy().Map {
-		ast.Walk(entry.X, func(x ast.Expr) bool {
-			if name, ok := x.(*ast.Name); ok && ast.Dotted(name.Parts) == field {
-				attributes = append(attributes, ast.Dotted(entry.Name.Parts))
-			}
-			return true
-		})
-	}
-	return attributes
 }
 
 // conditionsOf returns the conditions by which a trigger selects contacts. Those that are no segments have only Attrs and Uses.
@@ -136,32 +116,4 @@ func conditionsOf(t *Trigger, sch *schema.Schema) (conditions []*schema.Segment)
 		conditions = append(conditions, condition)
 	}
 	return conditions
-}
-
-// namesRead has the attributes and the channels that some definitions read, also through others.
-type namesRead struct{ attributes, channels map[string]bool }
-
-func (r namesRead) hasAny(attributes []string) bool {
-	return slices.ContainsFunc(attributes, func(name string) bool { return r.attributes[name] })
-}
-
-func readsOf(sch *schema.Schema, definitions ...*schema.Segment) namesRead {
-	reads := namesRead{map[string]bool{}, map[string]bool{}}
-	for i := 0; i < len(definitions); i++ {
-		d := definitions[i]
-		if d.Address != "" {
-			reads.channels[d.Name] = true
-		}
-		for _, id := range d.Attrs {
-			if attr, ok := sch.AttrByID(id); ok {
-				reads.attributes[attr.Name] = true
-			}
-		}
-		for _, id := range d.Uses {
-			if used, ok := sch.Definition(id); ok && !slices.Contains(definitions, used) {
-				definitions = append(definitions, used)
-			}
-		}
-	}
-	return reads
 }

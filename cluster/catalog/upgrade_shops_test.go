@@ -36,9 +36,10 @@ func olderShop(t *testing.T, address string, options map[string]string) (*Catalo
 		add(segment.Name, TriggerDefinition{Segment: segment.ID, Entered: true})
 	}
 	add("leaving", TriggerDefinition{Segment: 3, Left: true})
-	add("channel", TriggerDefinition{Segment: 3, Entered: true}).OwnGuards = &guardrules.Rules{}
+	onChannel := add("channel", TriggerDefinition{Segment: 3, Entered: true})
+	onChannel.OwnGuards, onChannel.Guards = &guardrules.Rules{}, &guardrules.Rules{Channel: "mail"}
 	add("event", TriggerDefinition{OnEvent: &OnEvent{Needs: &SelectList{Segments: []string{"consent"}}}})
-	add("reachable event", TriggerDefinition{OnEvent: &OnEvent{Needs: &SelectList{Attrs: []string{"opt_in"}, Channels: []string{"mail"}}}})
+	add("reachable_event", TriggerDefinition{OnEvent: &OnEvent{Needs: &SelectList{Attrs: []string{"opt_in"}, Channels: []string{"mail"}}}})
 	add("step", TriggerDefinition{Segment: 7, Entered: true, StepConditions: []*SelectList{nil, {Attrs: []string{"opt_in"}}}})
 	options["preset"] = "shopify"
 	definition := SourceDefinition{Kind: Webhook, Target: "purchase", Mapping: "(opt_in = email_consent = 'subscribed', city = country)", Options: options}
@@ -54,9 +55,10 @@ func TestUpgradePausesTriggersThatReliedOnCopiedOptOuts(t *testing.T) {
 	}{
 		"stops copying":    {"email", map[string]string{}, "consent nested mapped event step"},
 		"never copied":     {"email", map[string]string{FormerOptionCopyOptOuts: "false"}, ""},
-		"names a channel":  {"email", map[string]string{"channel": "mail"}, ""},
-		"no email channel": {"city", map[string]string{}, ""},
-		"computed address": {"relay", map[string]string{}, ""},
+		"names a channel":  {"email", map[string]string{"channel": "mail"}, "consent nested mapped event step"},
+		"no email channel": {"city", map[string]string{}, "consent nested mapped reachable event reachable_event step"},
+		"option in vain":   {"city", map[string]string{FormerOptionCopyOptOuts: "false"}, "consent nested mapped reachable event reachable_event step"},
+		"computed address": {"relay", map[string]string{}, "consent nested mapped event step"},
 	} {
 		c, base := olderShop(t, test.address, test.options)
 		for range 2 { // the second raise must not take a source that has lost the option for one that copied

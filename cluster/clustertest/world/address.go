@@ -60,7 +60,7 @@ func (ch *channel) sharesRefusedAddress(p *person, from, to time.Time) bool {
 		housemates := where(ch.people, func(other *person) bool { return other != p && ch.mayReadAt(other, address, from, to) })
 		for _, r := range refusals {
 			bringsIt := func(other *person) bool {
-				return other == r.person && r.wish != bounce || ch.mayBeOwn(other, r, to) || ch.mayInherit(other, r)
+				return other == r.person && r.wish != bounce || ch.mayBeOwn(other, r, to)
 			}
 			if ch.wasMadeAt(r, address) || slices.ContainsFunc(housemates, bringsIt) {
 				return true
@@ -91,12 +91,6 @@ func (w *world) hadOnArrival(p *person, address string, r *choice) bool {
 func (w *world) mayBeOwn(p *person, r *choice, by time.Time) bool {
 	namesNobody := r.account == nil || r.person.main.erased.sentBy(by)
 	return namesNobody && r.wish != bounce && w.hadWhenRefused(p, r)
-}
-
-// mayInherit proves the cause of inheritedRefusal: the person had the address when the shop reported another customer's opt-out there,
-// and the channel was not declared yet.
-func (ch *channel) mayInherit(p *person, r *choice) bool {
-	return !ch.readsAnswers && r.way == byShop && ch.cameBeforeChannel(r) && ch.hadWhenRefused(p, r)
 }
 
 func (w *world) hadWhenRefused(p *person, r *choice) bool {

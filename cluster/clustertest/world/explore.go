@@ -23,7 +23,6 @@ type Explorer struct {
 	histories, failures int
 	auditedCrashes      int
 	judged              [laws + 1]int
-	tolerated           map[string]int // histories by symptom
 	met                 map[[2]string]bool
 }
 
@@ -80,18 +79,12 @@ const meetingDistance = 5 * time.Second
 
 func (e *Explorer) count(outcome Outcome) {
 	if e.histories == 0 {
-		e.tolerated = map[string]int{}
 		e.met = map[[2]string]bool{}
 	}
 	e.histories++
 	e.auditedCrashes += outcome.AuditedCrashes
 	if len(outcome.Violations) > 0 {
 		e.failures++
-	}
-	for i, v := range outcome.Tolerated {
-		if !slices.ContainsFunc(outcome.Tolerated[:i], v.isLike) {
-			e.tolerated[v.Symptom]++
-		}
 	}
 	for law, cases := range outcome.Judged {
 		e.judged[law] += cases
@@ -119,7 +112,6 @@ func (e *Explorer) Summary() string {
 	rate := 1000 * float64(e.failures) / float64(max(e.histories, 1))
 	return strings.Join([]string{
 		fmt.Sprintf("%d of %d histories failed: %.1f failures per thousand", e.failures, e.histories, rate),
-		fmt.Sprintf("histories with a tolerated open fault: %v", e.tolerated),
 		fmt.Sprintf("the cases of laws 1 to %d: %v", laws, e.judged[1:]),
 		fmt.Sprintf("kills after which the caches were compared with the rules: %d", e.auditedCrashes),
 		e.unmetPairs(),

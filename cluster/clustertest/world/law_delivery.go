@@ -101,11 +101,9 @@ type due struct {
 	person   *person
 	from, to time.Time // when it may have been sent
 	arrived  bool
-	// mayHaveInherited says that the history has the cause of the open fault inheritedRefusal.
-	mayHaveInherited bool
 }
 
-func (d due) isMissing() bool { return !d.arrived && !d.mayHaveInherited }
+func (d due) isMissing() bool { return !d.arrived }
 
 // dues returns the mails of those who were reachable for all of the time in which the mail may have been sent.
 func (w *world) dues() []due {
@@ -117,8 +115,6 @@ func (w *world) dues() []due {
 	})
 	mails := w.shopMails()
 	for i, d := range all {
-		ch := d.mailing.channel
-		all[i].mayHaveInherited = slices.ContainsFunc(ch.refusalsOfOthers(d.person, d.to), func(r *choice) bool { return ch.mayInherit(d.person, r) })
 		all[i].arrived = slices.ContainsFunc(mails, func(m *mail) bool {
 			reaches := m.account.owner == d.person || d.mailing.isCampaign() && w.mayReadAt(d.person, m.address, d.from, d.to)
 			return reaches && m.isTaken && m.mailing.letter() == d.mailing.letter() && m.subject == d.subject
@@ -213,11 +209,7 @@ func (ch *channel) isReachable(d due) bool {
 func (w *world) judgeDues() {
 	for _, d := range w.dues() {
 		w.Judged[lawOfDelivery]++
-		switch {
-		case d.arrived:
-		case d.mayHaveInherited:
-			w.tolerate(inheritedRefusal, "%s never got %s %s", d.person.main.id, d.mailing.name, d.subject)
-		default:
+		if !d.arrived {
 			refusals := d.mailing.channel.refusalsBy(d.person, d.to)
 			c := w.circumstancesOfMail(d.mailing, d.person).
 				with(halfMerged, w.isHalfMerged(d.person)).

@@ -50,10 +50,6 @@ var (
 	neverAtRest      = symptom{0, "never-at-rest"}
 )
 
-// The open faults that too many histories meet. Each is tolerated only where the history proves its cause, and has a file of its name in
-// testdata/open. Its fix deletes it here.
-var inheritedRefusal = symptom{lawOfDelivery, "shop-opt-out-follows-housemate"}
-
 // circumstances are words for what happened around a violation.
 type circumstances []string
 
@@ -83,10 +79,6 @@ func (w *world) violate(s symptom, c circumstances, format string, args ...any) 
 	w.Violations = append(w.Violations, Violation{s.law, s.name, c, fmt.Sprintf(format, args...)})
 }
 
-func (w *world) tolerate(s symptom, format string, args ...any) {
-	w.Tolerated = append(w.Tolerated, Violation{Law: s.law, Symptom: s.name, Detail: fmt.Sprintf(format, args...)})
-}
-
 func (v Violation) isLike(other Violation) bool {
 	return v.Law == other.Law && v.Symptom == other.Symptom
 }
@@ -104,9 +96,9 @@ func (v Violation) String() string {
 // varyingDetails are the keys of mails and the readings of the clock, which differ between two plays of a history.
 var varyingDetails = regexp.MustCompile(`(,| under the) key [\w-]+| (at|of) \d+\.\d{3}\b`)
 
-// verdict returns the violations, tolerated or not, in a form by which two plays can be compared.
+// verdict returns the violations in a form by which two plays can be compared.
 func (o Outcome) verdict() (lines []string) {
-	for _, v := range slices.Concat(o.Violations, o.Tolerated) {
+	for _, v := range o.Violations {
 		lines = append(lines, varyingDetails.ReplaceAllString(v.String(), ""))
 	}
 	slices.Sort(lines)

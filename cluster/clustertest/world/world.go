@@ -62,8 +62,6 @@ type world struct {
 // Outcome is what a run has shown.
 type Outcome struct {
 	Violations []Violation
-	// Tolerated has the violations that are proven cases of an open fault.
-	Tolerated []Violation
 	// Transcript has the statements, requests, faults and mails in the order of their beginnings.
 	Transcript []string
 	// Judged counts the cases to which each law applied, by its number.

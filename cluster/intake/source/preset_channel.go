@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
+	"github.com/musterdb/muster/cluster/catalog/tables"
 	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/marketing/preset"
+	"github.com/musterdb/muster/engine/scalar"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/bind"
 	"github.com/musterdb/muster/query/diag"
@@ -86,11 +88,32 @@ func (w *presetWrite) storeChoices(ctx context.Context, refusals bool) error {
 			}
 		}
 	}
-	_, err := consent.Of(w.node, w.sch).Store(ctx, reports)
+	_, err := consent.Of(w.node, w.sch).Store(ctx, append(reports, w.forReadersOfConsent(reports)...))
 	for i, place := range places {
 		*place = reports[i]
 	}
 	return err
+}
+
+// forReadersOfConsent repeats the reports of a shop with the option channel for the other channels that read its consent. Those lose
+// the customer by that attribute, and must not mail a duplicate instead. An opt-in ends nothing there but the shop's own opt-out.
+func (w *presetWrite) forReadersOfConsent(reports []consent.Report) (repeated []consent.Report) {
+	named := w.src.Options[optionChannel]
+	if named == "" || !w.HasCustomers() || len(reports) == 0 || w.node.Catalog().StillCopiesOptOuts(w.src, w.sch) {
+		return nil
+	}
+	readers := slices.DeleteFunc(catalog.ChannelsOfOptOuts(w.src, w.sch), func(name string) bool { return name == named })
+	for _, report := range reports {
+		if len(readers) == 0 || report.Medium != scalar.Email {
+			continue
+		}
+		report.Channels = readers
+		if report.IsOptIn() {
+			report.Kind = tables.Return
+		}
+		repeated = append(repeated, report)
+	}
+	return repeated
 }
 
 func (w *presetWrite) reportOf(msg *providerMessage, choice preset.Choice) consent.Report {
@@ -122,8 +145,7 @@ func (w *presetWrite) spareLaterHolders(msg *providerMessage, report *consent.Re
 		isCustomer := w.HasCustomers() && id == cmp.Or(msg.firstID, msg.Owner)
 		return !isCustomer && record.CameLater(report, id)
 	})
-	// Without a channel, only their attributes keep mail from the address.
-	if w.HasCustomers() && len(w.sch.Channels) > 0 {
+	if w.HasCustomers() {
 		msg.alsoRefusing = report.Others
 	}
 }

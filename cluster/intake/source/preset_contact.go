@@ -254,17 +254,19 @@ func (w *presetWrite) holdersOfAddresses(ctx context.Context, messages []*provid
 // maxSpreadRefusals bounds the rows that the refusals of one request add. Anybody with a public key can give visitors an address.
 const maxSpreadRefusals = 200_000
 
-// spreadRefusals gives a refusal to all contacts with its address, since a mail to any of them would reach the same person. A shop
-// may leave that to a channel (preset_copies.go).
+// spreadRefusals gives a refusal to all contacts with its address, since a mail to any of them would reach the same person. That of a
+// shop's known customer is the exception: in the consent of another contact it would follow that one to the next address. The record
+// of choices closes the address instead, also for channels that do not exist yet.
 func (w *presetWrite) spreadRefusals(ctx context.Context) error {
 	refusals := w.those(func(msg *providerMessage) bool {
 		return msg.Refusal != nil && (!msg.IsBounce || msg.Owner == "") && finder.IsAddress(finder.Folded(msg.Email))
 	})
 	holders, err := w.holdersOfAddresses(ctx, refusals)
 	left := maxSpreadRefusals
+	sparesOthers := w.HasCustomers() && !w.node.Catalog().StillCopiesOptOuts(w.src, w.sch)
 	for i, all := range holders {
 		msg := refusals[i]
-		if msg.Owner != "" && w.leavesOthersToChannel() {
+		if msg.Owner != "" && sparesOthers {
 			all = slices.DeleteFunc(slices.Clone(all), func(id string) bool { return id != msg.Owner })
 		}
 		if len(all) > left {

@@ -70,6 +70,14 @@ func (q definitionRequest) apply(d *draft, _ *reply) error {
 	if err != nil {
 		return err
 	}
+	if err := d.closeComputedAddresses(v, d.stored.RowKeys()); err != nil {
+		return err
+	}
+	if len(d.changed) > 0 { // the pages below have only stored keys
+		if err := d.flush(); err != nil {
+			return err
+		}
+	}
 	// What blocks comes now. What lifts must wait, because the old definition still needs it.
 	return d.eachPageOfKeys(v, func(page []int64) error {
 		if err := d.judgeOn(v, page); err != nil {

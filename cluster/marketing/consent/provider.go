@@ -2,6 +2,8 @@ package consent
 
 import (
 	"context"
+	"iter"
+	"maps"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog"
@@ -109,4 +111,66 @@ func (r Record) LatestLifter(channel string, to scalar.Recipient) (latest tables
 		}
 	}
 	return latest
+}
+
+// closeComputedAddresses serves a channel whose address is computed from one attribute. A shop's opt-out is recorded under the shop's
+// address, which need not be the one that the channel makes of it. So it is recorded again where the channel would mail the contacts
+// that have one of some addresses in the attribute.
+func (d *draft) closeComputedAddresses(v *view, addresses iter.Seq[int64]) error {
+	attrs := v.addressAttributes()
+	if _, isComputed := v.boundTo.Value(v.definition.Address); !isComputed || len(attrs) != 1 || attrs[0].T.Kind != schema.KindText {
+		return nil
+	}
+	var shops []string
+	for _, src := range d.node.Catalog().Sources(d.base.Base) {
+		if p := presetOf(src); p != nil && p.HasCustomers() {
+			shops = append(shops, shortened(src.Name))
+		}
+	}
+	if shops == nil {
+		return nil
+	}
+	optOuts := map[int64][]tables.Fact{}
+	rules := d.on(v)
+	for address := range addresses {
+		if address <= 0 {
+			continue
+		}
+		for f := range rules.Facts(address) {
+			if f.Kind == tables.Unsubscribe && slices.Contains(shops, f.Origin) && rules.StandsAtAddress(f, nil) {
+				optOuts[address] = append(optOuts[address], *f)
+			}
+		}
+	}
+	if len(optOuts) == 0 {
+		return nil
+	}
+	attr, _ := v.boundTo.AttrByID(attrs[0].ID)
+	asStored, err := d.bindChannel(&schema.Segment{Address: attr.Name, Text: "TRUE"}, v.boundTo)
+	if err != nil {
+		return err
+	}
+	holders := newView(asStored)
+	if err := holders.loadAddresses(d.ctx, slices.Collect(maps.Keys(optOuts))); err != nil {
+		return err
+	}
+	if err := v.loadPersons(d.ctx, slices.Collect(maps.Keys(holders.byPerson))); err != nil {
+		return err
+	}
+	for _, address := range slices.Sorted(maps.Keys(optOuts)) {
+		for _, h := range holders.byAddress[address] {
+			computed := v.byPerson[h.Person].Address
+			if computed.Key == 0 || computed.Key == address {
+				continue
+			}
+			for _, f := range optOuts[address] {
+				f.Address = computed.Key
+				d.add(f)
+			}
+		}
+		if err := d.flushIfFull(); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -3,6 +3,7 @@ package consent
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/musterdb/muster/cluster/catalog/reach"
@@ -72,6 +73,11 @@ func (q reportsRequest) apply(d *draft, a *reply) error {
 	for i := range q.Reports {
 		s.addReport(&q.Reports[i])
 		if err := d.flushAheadIfFull(); err != nil {
+			return err
+		}
+	}
+	for _, v := range s.views {
+		if err := d.closeComputedAddresses(v, maps.Keys(s.fates)); err != nil {
 			return err
 		}
 	}
