@@ -9,6 +9,7 @@ import (
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/live"
 	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/node"
@@ -86,6 +87,14 @@ func (s *Session) compareRows(ctx context.Context, base string, q *diff.Question
 	// Whether an event is stored would confirm a guess of its values.
 	if err := may.Mask.CheckHistory(q.Target); err != nil {
 		return nil, err
+	}
+	if q.Kind == diff.AskHolders { // it tells what a search by that attribute does
+		if !may.Roles.Has(auth.Read) {
+			return nil, diag.New(diag.Forbidden, diag.Span{}, "finding contacts by an attribute needs the role read").WithHint("have it granted")
+		}
+		if err := finder.New(s.node).Check(finder.Question{Base: base, By: q.By, Permit: s.permit}); err != nil {
+			return nil, err
+		}
 	}
 	isMasked := func(c diff.Column) bool {
 		attr, _ := sch.Attr(c.Name)

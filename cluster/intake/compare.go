@@ -30,7 +30,7 @@ func (w *Writer) Compare(ctx context.Context, base string, q *diff.Question) (*d
 	c := &comparison{node: w.node, sch: sch, question: q, allow: blockBudget(memory)}
 	defer c.close()
 	switch q.Kind {
-	case diff.AskHorizon, diff.AskPasts, diff.AskTargets, diff.AskMerging, diff.AskContacts, diff.AskExtend, diff.AskConsent, diff.AskOptOuts:
+	case diff.AskHorizon, diff.AskPasts, diff.AskTargets, diff.AskMerging, diff.AskContacts, diff.AskHolders, diff.AskExtend, diff.AskConsent, diff.AskOptOuts:
 		return c.identities(ctx)
 	case diff.AskPaddedKeys:
 		isNew := func(name string) bool {
@@ -263,6 +263,7 @@ func (c *comparison) totals(ctx context.Context) (*diff.Answer, error) {
 	all.TakesChecks = true
 	all.CanDeclare = true
 	all.ComparesDigests = c.node.NeedVersion(catalog.VersionOfSafeDefaults) == nil
+	all.KnowsHolders = c.node.NotesAddresses(c.sch)
 	for i := range answers {
 		all.Found = all.Found || answers[i].Found
 		all.StoredIDs = append(all.StoredIDs, answers[i].StoredIDs...)

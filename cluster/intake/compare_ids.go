@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/cluster/intake/finder"
 	"github.com/musterdb/muster/cluster/marketing/consent"
 	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/node"
@@ -48,6 +49,11 @@ func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error)
 		return c.contacts(ctx, registry, identity.ListOf(&list.IDs))
 	}
 	answer := &diff.Answer{}
+	if q.Kind == diff.AskHolders {
+		attr, _ := c.sch.Attr(q.By)
+		answer.FormerHolders, err = finder.FormerHolders(ctx, c.node, c.sch, attr, identity.ListOf(&list.IDs))
+		return answer, err
+	}
 	since := q.Horizon
 	if q.Kind == diff.AskMerging {
 		since, err = node.ReadHorizon(ctx, c.node, c.sch)

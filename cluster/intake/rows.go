@@ -167,6 +167,7 @@ func (w *Writer) Ingest(ctx context.Context, req Request) (*Result, error) {
 	f := finder.New(w.node)
 	defer f.Close()
 	in.find = req.findWith(f)
+	in.findsFormerHolders = !req.ReusesIDs
 	if req.Bulk {
 		in.backlog = &backlog{}
 		in.backlog.changed.L = &in.backlog.mu
@@ -339,12 +340,13 @@ type upload struct {
 
 	backlog *backlog // for a bulk upload; until it is drained, total includes queued rows
 
-	find    ingest.Find
-	findIDs ingest.FindIDs
-	reader  *tabular.Reader
-	dialect tabular.Dialect
-	rows    *ingest.Import // nil before the first batch
-	sch     *schema.Schema // under which the last batch was mapped
+	find               ingest.Find
+	findsFormerHolders bool
+	findIDs            ingest.FindIDs
+	reader             *tabular.Reader
+	dialect            tabular.Dialect
+	rows               *ingest.Import // nil before the first batch
+	sch                *schema.Schema // under which the last batch was mapped
 }
 
 func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) error {
@@ -368,6 +370,12 @@ func (in *upload) batch(ctx context.Context, b *tabular.Batch, number uint64) er
 	res.Part = staged.Write
 	if track, isTrack := res.Part.(*change.Track); isTrack && in.compared == nil {
 		track.IDCheck = in.rows.Plan().IDCheck
+		if in.findsFormerHolders && in.stmt.By != nil && track.EventIDs != nil {
+			attr, _ := in.sch.Attr(ast.Dotted(in.stmt.By.Parts))
+			if err := finder.KeepOwnersOfIDs(ctx, in.node, in.sch, attr, track, res.SoughtValues(b)); err != nil {
+				return err
+			}
+		}
 	}
 	if err := in.write(ctx, b, &res, number); err != nil {
 		return err

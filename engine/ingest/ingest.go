@@ -181,6 +181,8 @@ type Result struct {
 	ErasedAddresses map[string]int64
 	// ByFormerAddress has FormerHolder.MergedID for each row that a former address has matched, by its index in the batch.
 	ByFormerAddress map[int]string
+	// Sought has, under BY, the values by which the rows have found their contacts, by their indexes in the batch.
+	Sought change.Column
 
 	misfits   []misfit // failed conversions, one for each wider type that is needed
 	mended    repairCounts
@@ -398,6 +400,7 @@ func (t *mappedBatch) result(cols []change.Column) Result {
 	res.Unstored = t.unstored(cols)
 	res.ErasedAddresses = t.erasedAddresses()
 	res.ByFormerAddress = t.former
+	res.Sought = t.sought
 	if res.Rows == 0 {
 		return res
 	}

@@ -147,3 +147,12 @@ func (t *mappedBatch) erasedAddresses() (byID map[string]int64) {
 	}
 	return byID
 }
+
+// SoughtValues returns the value by which each row of Part has found its contact. The mapping must have BY.
+func (r *Result) SoughtValues(b *tabular.Batch) []string {
+	values := make([]string, 0, r.Rows)
+	for _, i := range r.Kept(b) {
+		values = append(values, string(r.Sought.Text(i)))
+	}
+	return values
+}

@@ -38,6 +38,7 @@ type events struct {
 	hasDistinctIDs  bool          // see Load.AssumeDistinctIDs
 	part            *earlierParts // nil unless the COPY is one of several
 	comparesDigests bool          // see Answer
+	knowsHolders    bool          // see Answer
 
 	// These grow while the file is read.
 	columns     []Column   // of all held rows, each with the type that it had last
@@ -96,6 +97,7 @@ func (e *events) begin(ctx context.Context, sch *schema.Schema) error {
 	}
 	e.checksIDs = answer.ChecksIDs
 	e.comparesDigests = answer.ComparesDigests
+	e.knowsHolders = answer.KnowsHolders
 	if !exists {
 		return nil
 	}
@@ -154,6 +156,9 @@ func (e *events) add(ctx context.Context, batch *tabular.Batch, mapped *ingest.R
 		return track, nil
 	}
 
+	if err := e.keepOwners(ctx, batch, mapped, block.columns, byID); err != nil {
+		return nil, err
+	}
 	block.absent = absentColumns(batch, track, plan, block.columns)
 	lines := e.linesOf(batch, mapped)
 	if byKey {
@@ -360,6 +365,9 @@ func (e *events) finish(ctx context.Context, write Write, leftOut LeftOut) error
 		return err
 	}
 	if err := p.checkSharedIDs(ctx); err != nil {
+		return err
+	}
+	if err := p.checkChangedHolders(ctx); err != nil {
 		return err
 	}
 	if err := p.checkMerges(ctx); err != nil {

@@ -95,7 +95,13 @@ func (p *pass) checkSharedIDs(ctx context.Context) error {
 	for c, column := range p.columns {
 		spec.Columns[c].Key = p.identifiesAcrossContacts(column)
 	}
-	ids, claimants, places, err := p.idsOfNewRows(&spec)
+	// An event that has moved may have another time too. An undeclared event_id may name a concert, so it counts only within the time of
+	// the stored events.
+	mayBeStored := p.stored
+	if !p.checksIDs {
+		mayBeStored = match.Always
+	}
+	ids, claimants, places, _, err := p.idsOfNewRows(&spec, mayBeStored)
 	if err != nil || len(ids) == 0 {
 		return err
 	}
@@ -167,13 +173,8 @@ func (p *pass) questionAboutOwners(ids []uint64) *Question {
 	return q
 }
 
-// idsOfNewRows returns the ids of the first new rows that may be stored events. An event that has moved may have another time too.
-// An undeclared event_id may name a concert, so it counts only within the time of the stored events.
-func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, claimants []byte, places []rowPosition, _ error) {
-	mayBeStored := p.stored
-	if !p.checksIDs {
-		mayBeStored = match.Always
-	}
+// idsOfNewRows returns the identities of the first new rows that may be stored events, and the span of their times.
+func (p *pass) idsOfNewRows(spec *match.Spec, mayBeStored match.Span) (ids []uint64, claimants []byte, places []rowPosition, times match.Span, _ error) {
 	for block := 0; block < len(p.held.blocks) && len(ids) < maxSharedIDs; block++ {
 		if span := p.held.blocks[block].span; span.From >= mayBeStored.To || span.To <= mayBeStored.From {
 			continue
@@ -184,7 +185,7 @@ func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, claimants []byte, p
 		}
 		track, err := p.held.track(block)
 		if err != nil {
-			return nil, nil, nil, err
+			return nil, nil, nil, times, err
 		}
 		identityOf := p.identitiesOf(spec, track, p.held.blocks[block].columns)
 		for _, row := range rows {
@@ -195,10 +196,11 @@ func (p *pass) idsOfNewRows(spec *match.Spec) (ids []uint64, claimants []byte, p
 				ids = append(ids, id)
 				claimants = match.AppendClaimant(claimants, track.Contact(int(row)))
 				places = append(places, positionOf(block, int(row)))
+				times = times.Union(match.Span{From: track.Times[row], To: track.Times[row] + 1})
 			}
 		}
 	}
-	return ids, claimants, places, nil
+	return ids, claimants, places, times, nil
 }
 
 // findMovedEvents returns the new rows that have the identity and the time of another contact's event, unless the file or the base shows

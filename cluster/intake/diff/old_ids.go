@@ -22,6 +22,7 @@ const (
 	AskTargets  match.Kind = "targets"  // Targets: among the ids of such a block, since the question's Horizon
 	AskMerging  match.Kind = "merging"  // Targets: those of them that are being merged now
 	AskContacts match.Kind = "contacts" // Contacts and OnlyPlainIDs: for the ids of such a block
+	AskHolders  match.Kind = "holders"  // FormerHolders: of the folded addresses in such a block, in the attribute By
 	AskExtend   match.Kind = "extend"   // nothing; the server records the question's LastEvents
 	AskConsent  match.Kind = "consent"  // Cells: the opt-ins in the question's block of rows with merged ids or former addresses. The server records its opt-outs
 	AskOptOuts  match.Kind = "opt-outs" // Cells: the opt-outs in the question's block of rejected rows, which the server records

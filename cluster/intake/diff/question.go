@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/exec/match"
+	"github.com/musterdb/muster/engine/ingest"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
@@ -87,6 +88,8 @@ type Question struct {
 
 	// ExactIDs says that the rows of AskContacts create contacts under their ids as they are written.
 	ExactIDs bool `json:"exact_ids,omitempty"`
+	// By is the attribute of AskHolders.
+	By string `json:"by,omitempty"`
 	// LastEvents is for AskExtend. It has, by former ids, the time in ms of the newest event that the COPY gives to the merge target.
 	LastEvents map[string]int64 `json:"last_events,omitempty"`
 	// Horizon tells which merges and erasures the COPY has seen when it began. AskTargets asks about the later ones, and
@@ -157,6 +160,7 @@ type Answer struct {
 	// ComparesDigests comes with the extent. It says that all nodes answer match.AskDigests, which fills EqualPeriods.
 	ComparesDigests bool
 	EqualPeriods    []bool
+	KnowsHolders    bool     // with the extent: the shards note former addresses, and the server answers AskHolders
 	Warnings        []string // of AskPaddedKeys
 
 	// The answers of the record of identities. old_ids.go says which kind fills which.
@@ -167,6 +171,8 @@ type Answer struct {
 	NoPasts bool            // no id had a past at Horizon
 	Targets map[string]bool // the ids that take part in a merge
 	Cells   []consent.Cell  // of the question's block
+
+	FormerHolders map[string][]ingest.FormerHolder // by address
 
 	Contacts     []identity.Spelling // for each id, under which form of it the contact is stored
 	OnlyPlainIDs bool                // the base is known to have no others, so a long load need not ask again

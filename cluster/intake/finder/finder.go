@@ -6,6 +6,7 @@
 //  2. A small request queries the shards. A large one builds an in-memory index of the attribute once, if it fits (index.go).
 //  3. On request, unknown addresses get their former holders (former.go), and ids for new contacts (create.go).
 //  4. For a load, the catalog saves the result before the block is sent (load.go).
+//  5. A repeated event goes back to the former holder that has it (owners.go).
 //
 // # Invariants
 //

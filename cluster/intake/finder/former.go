@@ -11,8 +11,8 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// FormerHolders returns who has had each of some folded addresses in an attribute, before a merge or a correction. The caller must
-// disregard those of an address that somebody has now, since a present holder always wins.
+// FormerHolders returns who has had each of some folded addresses in an attribute, before a merge or a correction. Those of an
+// address that somebody has now count only for [Repeats], since a present holder wins.
 func FormerHolders(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.Attribute, addresses []string) (map[string][]ingest.FormerHolder, error) {
 	addresses = slices.DeleteFunc(slices.Clone(addresses), func(address string) bool { return !IsAddress(address) })
 	if len(addresses) == 0 || attr.Type.Kind != schema.KindText || attr.ID == schema.AttrIDOf {

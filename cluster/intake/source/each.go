@@ -24,6 +24,7 @@ type row struct {
 	position int64 // of its message (change.Position); 0 if that has none, or only its time counts
 	// contact is set if BY has looked it up, or the row was redirected to a merge target.
 	contact      string
+	address      string               // the value by which BY has looked it up
 	merge        *identity.Merge      // of its own contact, if the row follows that to the merge target
 	formerHolder *ingest.FormerHolder // if a former address has found its contact
 	provided     *providedRow         // nil without a preset

@@ -64,6 +64,30 @@ func (m *mapping) findByFormerAddresses(ctx context.Context, rows []row, outcome
 	return err
 }
 
+// keepOwners gives a repeated event to the contact that has it, even if its address is another's by now.
+func (m *mapping) keepOwners(ctx context.Context) error {
+	attr, _ := m.sch.Attr(m.src.FindsBy)
+	for _, p := range m.parts {
+		events, isEvents := p.Part.(*change.Track)
+		if !isEvents || events.EventIDs == nil || m.src.FindsBy == "" {
+			continue
+		}
+		addresses := make([]string, len(p.rows))
+		for i := range p.rows {
+			addresses[i] = p.rows[i].address
+		}
+		if err := finder.KeepOwnersOfIDs(ctx, m.node, m.sch, attr, events, addresses); err != nil {
+			return unreadable(err) // no record is to blame
+		}
+		for i := range p.rows {
+			if p.rows[i].address != "" {
+				p.rows[i].contact = string(events.Contact(i))
+			}
+		}
+	}
+	return nil
+}
+
 // restrictByFormerAddress returns the reasons of the rows that must not be stored. holderOf is nil for a row that has found its contact
 // otherwise.
 func (w *Writer) restrictByFormerAddress(ctx context.Context, sch *schema.Schema, attribute string, part change.Part, holderOf func(row int) *ingest.FormerHolder) (map[int]string, error) {

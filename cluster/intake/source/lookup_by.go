@@ -171,7 +171,7 @@ func (m *mapping) findContacts(ctx context.Context, rows []row) (kept []row, _ e
 	var strangers []stranger
 	for i, r := range rows {
 		o := outcomes[i]
-		r.contact = o.text
+		r.contact, r.address = o.text, o.lookupValue
 		switch {
 		case o.several:
 			m.reject(r, m.reasonSeveral())

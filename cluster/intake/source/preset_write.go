@@ -143,7 +143,7 @@ func (w *presetWrite) mapMessages(ctx context.Context) error {
 	rows := make([][]row, len(w.Targets))
 	add := func(msg *providerMessage, r *preset.Row, contact string) {
 		b := &blocks[r.Target]
-		rows[r.Target] = append(rows[r.Target], row{record: len(b.Records), time: r.Time, contact: contact, provided: &providedRow{msg, r}})
+		rows[r.Target] = append(rows[r.Target], row{record: len(b.Records), time: r.Time, contact: contact, address: msg.lookup.lookupValue, provided: &providedRow{msg, r}})
 		b.Records = append(b.Records, r.JSON)
 		b.Sent = append(b.Sent, w.block.asSent(msg.record))
 	}

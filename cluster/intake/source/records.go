@@ -173,6 +173,9 @@ func (m *mapping) write(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := m.keepOwners(ctx); err != nil {
+		return err
+	}
 	// Redirect first: the following steps depend on the final contact of each row.
 	if err := m.followMerges(ctx); err != nil {
 		return err
