@@ -119,7 +119,7 @@ func TestNothingGoesRoundThePolicy(t *testing.T) {
 		t.Errorf("a frontend makes a session without Login: %q", got)
 	}
 	receivers := matchesIn(t, "*.go", `(\w*)\.Rewrite\(`)
-	if got := slices.DeleteFunc(receivers, func(name string) bool { return name == "ast" }); len(got) != 1 {
+	if got := slices.DeleteFunc(receivers, func(name string) bool { return name == "ast" || name == "plan" }); len(got) != 1 {
 		t.Errorf("%d calls of Node.Rewrite: all but one must go through Session.rewriteRows", len(got))
 	}
 }

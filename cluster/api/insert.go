@@ -179,12 +179,15 @@ func (in *insertion) store(ctx context.Context) ([]keyedRow, error) {
 	if err := in.followOldIDs(ctx); err != nil {
 		return nil, err
 	}
+	overwrites := in.conflict != nil && len(in.conflict.Set) > 0
 	switch {
 	case in.keepsEvents():
 		return in.createOrKeep(ctx)
 	case write.ComputesUpdates(in.conflict):
 		return in.createOrCompute(ctx)
-	case in.conflict != nil && len(in.conflict.Set) > 0:
+	case overwrites && in.returning != nil && len(in.returning.reads) > 0: // it must know whether each row was created or updated
+		return in.createOrCompute(ctx)
+	case overwrites:
 		return in.createOrOverwrite(ctx)
 	}
 	return in.create(ctx)
@@ -409,13 +412,19 @@ func (in *insertion) createOrCompute(ctx context.Context) ([]keyedRow, error) {
 		return nil, err
 	}
 	defer unlock()
-	isWritten := map[rowKey]bool{}
-	err = untilFresh(ctx, in.execution, func(keys []rowKey) ([]rowKey, error) { return in.computeRound(ctx, keySet(keys), isWritten) })
-	return slices.DeleteFunc(slices.Clone(in.rows), func(row keyedRow) bool { return !isWritten[row.key] }), err
+	written := map[rowKey]keyedRow{}
+	err = untilFresh(ctx, in.execution, func(keys []rowKey) ([]rowKey, error) { return in.computeRound(ctx, keySet(keys), written) })
+	var rows []keyedRow
+	for _, inserted := range in.rows {
+		if row, isWritten := written[inserted.key]; isWritten {
+			rows = append(rows, row)
+		}
+	}
+	return rows, err
 }
 
 // computeRound is a rowRound for some keys, or for all if there are none. It notes the rows that it writes.
-func (in *insertion) computeRound(ctx context.Context, only, isWritten map[rowKey]bool) (stale []rowKey, _ error) {
+func (in *insertion) computeRound(ctx context.Context, only map[rowKey]bool, written map[rowKey]keyedRow) (stale []rowKey, _ error) {
 	t := in.bound.Target
 	if in.query == nil {
 		ctx = identity.Of(in.node, t.Schema).Updating(ctx)
@@ -456,8 +465,10 @@ func (in *insertion) computeRound(ctx context.Context, only, isWritten map[rowKe
 		}
 		return append(sent, unsettled...), nil
 	}
-	for _, key := range sent {
-		isWritten[key] = !isStale[key]
+	for _, row := range slices.Concat(updated, created) {
+		if !isStale[row.key] {
+			written[row.key] = row
+		}
 	}
 	return append(stale, unsettled...), nil
 }
@@ -475,7 +486,7 @@ func (in *insertion) computeUpdates(ctx context.Context, values [][]schema.Value
 	if err != nil {
 		return nil, nil, err
 	}
-	checked := checkedColumns(in.execution, t, in.bound.ConflictClause(), update.ShardEdits(), opt)
+	checked := in.returning.addedTo(checkedColumns(in.execution, t, in.bound.ConflictClause(), update.ShardEdits(), opt))
 	t.SelectChecked(update.Rows, checked)
 	q, err := in.planStoredQuery(update.Rows, t.Schema, opt)
 	if err == nil {
@@ -515,11 +526,11 @@ func (in *insertion) answer(ctx context.Context, stored []keyedRow) (err error) 
 		}
 		return in.answerReturned(in.returning, shown, message)
 	}
-	shown, err := in.readReturned(ctx, in.returning, stored)
+	shown, err := in.showWritten(ctx, in.returning, stored, rowsChanged(&in.written) >= int64(len(stored)))
 	if err != nil {
 		return err
 	}
-	return in.answerReturned(in.returning, withoutMissing(shown), message)
+	return in.answerReturned(in.returning, shown, message)
 }
 
 func returnedEvents(events []keyedRow, columns []string) [][]schema.Value {

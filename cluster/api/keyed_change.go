@@ -213,7 +213,7 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 		decidedBy = update
 		edits = keyed.ShardEdits()
 	}
-	c.checked = checkedColumns(x, t, decidedBy, edits, opt)
+	c.checked = c.returning.addedTo(checkedColumns(x, t, decidedBy, edits, opt))
 	t.SelectChecked(find, c.checked)
 	c.find, err = x.planStoredQuery(find, sch, opt)
 	if err == nil {
@@ -341,7 +341,8 @@ func (c *keyedChange) changeFound(ctx context.Context) (shown [][]schema.Value, 
 	return shown, err
 }
 
-// write updates or deletes some rows, and returns the keys of the stale ones.
+// write updates or deletes some rows, and returns the keys of the stale ones. For RETURNING, it gives the rows the cells that a scan
+// has computed.
 func (c *keyedChange) write(ctx context.Context, rows []keyedRow) (stale map[rowKey]bool, err error) {
 	w, how := rowWrites{updated: rows, isChecked: true}, "updated"
 	if c.deletes {
@@ -356,24 +357,42 @@ func (c *keyedChange) write(ctx context.Context, rows []keyedRow) (stale map[row
 	for _, row := range rows {
 		c.change.found[row.key[0]] = row
 	}
+	if c.returning != nil {
+		c.change.assigned = make(map[string][]cell, len(rows))
+	}
 	err = c.scan(ctx, c.target.Among(firstKeys(rows)))
+	for i := 0; i < len(rows) && c.returning != nil; i++ {
+		rows[i].cells = c.change.assigned[rows[i].key[0]]
+	}
 	return keySet(c.change.stale), err
 }
 
 func (c *keyedChange) updateRows(ctx context.Context, rows []keyedRow) (shown [][]schema.Value, _ error) {
+	before := rowsChanged(&c.written)
 	stale, err := c.write(ctx, rows)
-	if err != nil {
+	if err != nil || c.change.misfits.Count > 0 { // the statement then fails
 		return nil, err
 	}
 	rows = slices.DeleteFunc(rows, func(row keyedRow) bool { return stale[row.key] })
-	shown, err = c.readReturned(ctx, c.returning, rows)
-	return withoutMissing(shown), c.afterRows(err, "updated")
+	shown, err = c.showWritten(ctx, c.returning, rows, rowsChanged(&c.written)-before == int64(len(rows)))
+	return shown, c.afterRows(err, "updated")
 }
 
 func (c *keyedChange) deleteRows(ctx context.Context, rows []keyedRow) (shown [][]schema.Value, _ error) {
-	shown, err := c.readReturned(ctx, c.returning, rows)
+	shown, _, err := c.readReturned(ctx, c.returning, rows)
 	if err != nil {
 		return nil, err
+	}
+	if c.returning != nil { // a row that is no longer as it was found is evaluated again
+		fresh := rows[:0]
+		for i, row := range rows {
+			if shown[i] == nil {
+				c.change.stale = append(c.change.stale, row.key)
+			} else {
+				fresh = append(fresh, row)
+			}
+		}
+		rows, shown = fresh, withoutMissing(shown)
 	}
 	stale, err := c.write(ctx, rows)
 	for i := range shown {

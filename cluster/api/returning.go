@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"maps"
 	"slices"
 
 	"github.com/apache/arrow/go/v17/arrow"
@@ -15,16 +16,24 @@ import (
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/plan"
 	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// returning is the RETURNING of a write. The log answers only counts, so the rows are read: after an INSERT or an UPDATE, and before a
-// DELETE.
+// RETURNING shows each row as its statement has left it, or as it was deleted. The log answers only counts, so:
+//
+//  1. The columns that RETURNING reads join the precondition of the row. Their values before the write are therefore known, and with the
+//     written cells also those after it.
+//  2. The rows are read: after an INSERT or an UPDATE, and before a DELETE.
+//  3. A row that is read with other values was overtaken by another write. Its items are computed from the known values instead.
+
+// returning is the RETURNING of a write.
 type returning struct {
 	target  *write.Target
 	written []ast.Item
 	items   []plan.Item
 	masked  []string
+	reads   []write.CheckedColumn // the columns that the items read, and the caller may
 }
 
 // boundReturning checks the RETURNING of a statement before anything is written. It returns nil if there is none.
@@ -41,7 +50,65 @@ func (x *execution) boundReturning(stmt ast.Stmt, t *write.Target, opt bind.Opti
 	if err != nil {
 		return nil, err
 	}
-	return &returning{target: t, written: clause.Items, items: q.items[len(t.Key()):], masked: q.masked}, nil
+	r := &returning{target: t, written: clause.Items, items: q.items[len(t.Key()):], masked: q.masked}
+	if !t.HasEvents() { // events never change
+		r.reads = slices.DeleteFunc(t.Shown(clause.Items, opt), func(c write.CheckedColumn) bool { return x.isMasked(t, c) })
+	}
+	return r, nil
+}
+
+func (x *execution) isMasked(t *write.Target, c write.CheckedColumn) bool {
+	mask := x.policy(t.Schema).Mask
+	return t.IsContacts() && mask.Attribute(schema.AttrID(c.ID)) || t.Event != nil && mask.Property(schema.PropID(c.ID))
+}
+
+// addedTo returns the checked columns of a statement with those that RETURNING reads. r may be nil.
+func (r *returning) addedTo(checked []write.CheckedColumn) []write.CheckedColumn {
+	if r == nil {
+		return checked
+	}
+	checked = slices.DeleteFunc(checked, func(c write.CheckedColumn) bool {
+		return slices.ContainsFunc(r.reads, func(read write.CheckedColumn) bool { return read.ID == c.ID })
+	})
+	return append(checked, r.reads...)
+}
+
+// valuesOf returns the values that a written or deleted row has in the columns of reads, by their names. A new contact lacks created_at
+// if the shard has chosen it.
+func (r *returning) valuesOf(row *keyedRow) map[string]schema.Value {
+	values := make(map[string]schema.Value, len(r.reads))
+	for _, column := range r.reads {
+		var v schema.Value
+		for _, cells := range [][]cell{row.read, row.cells} {
+			for _, c := range cells {
+				switch {
+				case c.column.ID != column.ID:
+				case c.op.Edits():
+					v, _ = c.op.Edit(v, c.value) // the shard has taken it, so it fits
+				case c.op == change.OpSet:
+					v = c.value
+				case c.op == change.OpNull:
+					v = schema.Value{}
+				}
+			}
+		}
+		if !v.Null() || !r.target.IsContacts() || column.ID != uint32(schema.AttrCreatedAt) {
+			values[column.Name] = v
+		}
+	}
+	return values
+}
+
+// isOvertaken says whether the stored values of reads are not those that a row was given.
+func (r *returning) isOvertaken(row *keyedRow, stored []schema.Value) bool {
+	values := r.valuesOf(row)
+	for i := range r.reads {
+		v, isKnown := values[r.reads[i].Name]
+		if isKnown && !readCell(&r.reads[i], v).op.Expects(stored[i], v) {
+			return true
+		}
+	}
+	return false
 }
 
 func (r *returning) columns() *arrow.Schema {
@@ -74,31 +141,115 @@ func (x *execution) checkReturned(r *returning, rows int) error {
 	return x.checkExport(int64(rows))
 }
 
-// readReturned reads what RETURNING shows of some rows, in their order, on which ORMs rely. It is nil for a missing row. r may be nil.
-func (x *execution) readReturned(ctx context.Context, r *returning, rows []keyedRow) ([][]schema.Value, error) {
+// readReturned reads what RETURNING shows of some rows, in their order, on which ORMs rely. It is nil for a row that is missing or was
+// overtaken, and exists tells the two apart. r may be nil.
+func (x *execution) readReturned(ctx context.Context, r *returning, rows []keyedRow) (shown [][]schema.Value, exists []bool, _ error) {
 	if r == nil || len(rows) == 0 {
-		return nil, nil
+		return nil, nil, nil
 	}
 	t := r.target
-	q, err := x.planWriteQuery(t.SelectKeys(nil, t.Among(firstKeys(rows)), r.written), t.Schema, x.bindOptions(t.Schema))
+	query := t.SelectKeys(nil, t.Among(firstKeys(rows)), r.written)
+	t.SelectChecked(query, r.reads)
+	q, err := x.planWriteQuery(query, t.Schema, x.bindOptions(t.Schema))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	r.items = q.items[len(t.Key()):] // the key of a look-up changes its type with the first that is no integer
+	from, to := len(t.Key()), len(q.items)-len(r.reads)
+	r.items = q.items[from:to] // the key of a look-up changes its type with the first that is no integer
 	positions := make(map[rowKey]int, len(rows))
 	for i, row := range rows {
 		positions[row.key] = i
 	}
-	shown := make([][]schema.Value, len(rows))
+	shown, exists = make([][]schema.Value, len(rows)), make([]bool, len(rows))
 	err = x.scanRows(ctx, q, func(row []schema.Value) error {
 		i, asked := positions[keyOfRow(t, row)]
 		if !asked {
 			return nil
 		}
-		shown[i] = row[len(t.Key()):]
+		exists[i] = true
+		if !r.isOvertaken(&rows[i], row[to:]) {
+			shown[i] = row[from:to]
+		}
 		return x.holdValues(row)
 	})
-	return shown, err
+	return shown, exists, err
+}
+
+// showWritten returns what RETURNING shows of some rows after their write. Unless all are known to be written, a missing one is left out.
+func (x *execution) showWritten(ctx context.Context, r *returning, rows []keyedRow, areAllWritten bool) ([][]schema.Value, error) {
+	shown, exists, err := x.readReturned(ctx, r, rows)
+	for i := 0; i < len(shown) && err == nil; i++ {
+		if shown[i] == nil && (exists[i] || areAllWritten) {
+			x.planMemory.reusing(func() { shown[i], err = x.showOvertaken(ctx, r, &rows[i]) })
+		}
+	}
+	return withoutMissing(shown), err
+}
+
+// showOvertaken computes the items of a row from the values that it was given.
+func (x *execution) showOvertaken(ctx context.Context, r *returning, row *keyedRow) ([]schema.Value, error) {
+	t := r.target
+	values := r.valuesOf(row)
+	opt := x.bindOptions(t.Schema)
+	// Only a query of the table knows named values, events and segments.
+	q, err := x.planWriteQuery(t.SelectKeys(nil, t.Among([]string{row.key[0]}), r.written), t.Schema, opt)
+	if err != nil {
+		return nil, err
+	}
+	if q.Tree == nil {
+		r.replaceColumns(q.Query, values)
+		found, err := x.allRows(ctx, q)
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(found, func(stored []schema.Value) bool { return keyOfRow(t, stored) == row.key }); i >= 0 {
+			return found[i][len(t.Key()):], nil
+		}
+	}
+	// This serves look-ups, subqueries, and a row that was deleted meanwhile.
+	params := map[string]schema.Value{}
+	maps.Copy(params, opt.Params)
+	opt.Params = params
+	query, err := t.SelectOfValues(r.written, row.key[:], values, params)
+	if err != nil {
+		return nil, err
+	}
+	q, err = x.planWriteQuery(query, t.Schema, opt)
+	isAlike := func(a, b plan.Item) bool { return a.Name == b.Name && a.X.Type() == b.X.Type() }
+	if err != nil || !slices.EqualFunc(q.items, r.items, isAlike) {
+		return nil, diag.New(diag.Unavailable, diag.Span{}, "another statement has changed or deleted a row before RETURNING could read what belongs to it").
+			WithHint("return only columns of the table, and values that are computed from them").Because(diag.OutcomeUnknown)
+	}
+	found, err := x.allRows(ctx, q)
+	if err != nil || len(found) == 0 {
+		return nil, err
+	}
+	return found[0], nil
+}
+
+// replaceColumns puts some values in the place of the columns with their names, in the items of a query of contacts or objects.
+func (r *returning) replaceColumns(q *plan.Query, values map[string]schema.Value) {
+	t := r.target
+	replace := func(x plan.Expr) plan.Expr {
+		var name string
+		switch x := x.(type) {
+		case *plan.Attr:
+			if attr, _ := t.Schema.AttrByID(x.ID); t.IsContacts() {
+				name = attr.Name
+			}
+		case *plan.Prop:
+			if t.Event != nil && x.ByEvent[t.Event.ID] != 0 {
+				name = x.Name
+			}
+		}
+		if v, isKnown := values[name]; isKnown {
+			return &plan.Const{Value: v, T: x.Type()}
+		}
+		return x
+	}
+	for i := range q.Items {
+		plan.Rewrite(&q.Items[i].X, replace)
+	}
 }
 
 func withoutMissing(shown [][]schema.Value) [][]schema.Value {

@@ -21,8 +21,9 @@ type rowChange struct {
 	// If a query finds the contacts and a scan changes them, found has what that query has read, and wholeUpdate is as in bind.Options.
 	found       map[string]keyedRow
 	wholeUpdate *ast.Update
-	mu          sync.Mutex // guards stale while a scan runs
+	mu          sync.Mutex // guards stale and assigned while a scan runs
 	stale       []rowKey
+	assigned    map[string][]cell // what the scan has sent for each contact; nil without RETURNING
 
 	// The answer so far:
 	misfits    writeback.Misfits
@@ -37,6 +38,29 @@ func (c *rowChange) addStale(rows []change.RowKey) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.stale = append(c.stale, keysOf(rows)...)
+}
+
+// noteAssigned takes a batch of a scan, which may be nil.
+func (c *rowChange) noteAssigned(part *change.Upsert) {
+	if c.assigned == nil || part == nil {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	columns := make([]write.TargetColumn, len(part.Cols))
+	for k := range part.Cols {
+		columns[k] = write.TargetColumn{ID: part.Cols[k].ID, Type: part.Cols[k].Type}
+	}
+	for row, id := range change.Contacts(part) {
+		cells := make([]cell, len(columns))
+		for k := range cells {
+			cells[k] = cell{column: &columns[k], op: part.Cols[k].Op(row)}
+			if op := cells[k].op; op.Sets() || op.Edits() {
+				cells[k].value = part.Cols[k].Value(row)
+			}
+		}
+		c.assigned[string(id)] = cells
+	}
 }
 
 // changeRows runs an UPDATE or a DELETE FROM, and answers. run binds and runs the statement of one round.

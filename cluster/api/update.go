@@ -81,7 +81,9 @@ func (x *execution) rewrite(ctx context.Context, sch *schema.Schema, p *write.Up
 	earlierMisfits := misfits.Count
 	done, err := x.node.Update(ctx, p.Rows, sch, func(rec arrow.Record) (*change.Upsert, error) {
 		x.status.rowsChanged.Add(rec.NumRows())
-		return updatePart(p, consts, precondition, rec, misfits)
+		part, err := updatePart(p, consts, precondition, rec, misfits)
+		x.change.noteAssigned(part)
+		return part, err
 	})
 	// Rows are rejected in two places: in updatePart, and by the shard, which computes n = n + 1 and checks suppressions.
 	for _, r := range done.Rejected {

@@ -205,17 +205,11 @@ func (p *InsertPlan) excludedRows(columns []string, rows [][]schema.Value, param
 		table.Columns = append(table.Columns, n.Parts[0])
 		position := p.Position(name)
 		for i, row := range rows {
-			var value ast.Expr = &ast.Literal{Kind: ast.LitNull, At: at}
-			switch {
-			case position >= 0 && !row[position].Null():
-				param := fmt.Sprint(name, " of row ", i+1)
-				params[param] = row[position]
-				value = &ast.Param{Name: param, At: at}
-			case column.Type.Kind == schema.KindSet: // no cast gives a null this type
-				never := ast.When{Cond: p.Among(nil), Then: &ast.Call{Fn: ast.Ident{Name: "set", At: at}, At: at}}
-				value = &ast.Case{Whens: []ast.When{never}, At: at}
+			var value schema.Value
+			if position >= 0 {
+				value = row[position]
 			}
-			table.Values[i].Values = append(table.Values[i].Values, castTo(column.Type, value))
+			table.Values[i].Values = append(table.Values[i].Values, p.asParameter(column, value, fmt.Sprint(name, " of row ", i+1), params))
 		}
 	}
 	return table, nil
