@@ -16,8 +16,6 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/served"
 )
 
-// These are the open faults that need a large base or a full volume.
-
 // measuredServer is a process whose memory a test reads.
 type measuredServer struct {
 	*shopBase
