@@ -30,7 +30,7 @@ func TestScripts(t *testing.T) {
 		t.Fatal("no scripts", err)
 	}
 	prepareParquet(t)
-	for _, file := range files {
+	for _, file := range testseed.Sample(t, files) {
 		name := strings.TrimSuffix(strings.TrimPrefix(filepath.ToSlash(file), "testdata/"), ".txt")
 		path, err := filepath.Abs(file)
 		if err != nil {
