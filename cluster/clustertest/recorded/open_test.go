@@ -45,11 +45,7 @@ func TestRecordedDataOpens(t *testing.T) {
 	eachRecording(t, "format", newest, func(t *testing.T, o *opened) {
 		t.Run("folder", func(t *testing.T) { o.check(t, o.Data, filepath.Join(o.dir, dataFolder)) })
 		if o.Format >= firstBackupFormat {
-			t.Run("backup", func(t *testing.T) {
-				restored := *o
-				restored.isRestored = true
-				restored.check(t, o.Backup, o.restore(t))
-			})
+			t.Run("backup", func(t *testing.T) { o.check(t, o.Backup, o.restore(t)) })
 		}
 	})
 }
@@ -70,7 +66,6 @@ type opened struct {
 	dir          string
 	unpacked     time.Time
 	newestFormat int
-	isRestored   bool
 }
 
 func eachRecording(t *testing.T, kind string, newestFormat int, test func(*testing.T, *opened)) {
@@ -114,7 +109,6 @@ func (o *opened) check(t *testing.T, said transcript, folders ...string) {
 		t.Fatal("the recording has no answers")
 	}
 	urls, stop := o.serve(t, folders)
-	o.reopenChannels(t, urls[0], said)
 	for _, url := range urls {
 		o.compare(t, "at the first start", url, said.Reads, request.read)
 	}
@@ -128,17 +122,6 @@ func (o *opened) check(t *testing.T, said transcript, folders ...string) {
 	}
 	urls, _ = o.serve(t, folders)
 	o.compare(t, "at the second start", urls[len(urls)-1], said.ReadsChanged, request.read)
-}
-
-// reopenChannels runs what the restore prints. Format 18 did not record the opt-outs in events, so it closes the channel that reads these.
-func (o *opened) reopenChannels(t *testing.T, url string, said transcript) {
-	const query = "SELECT id FROM contacts WHERE REACHABLE BY asked ORDER BY id"
-	for _, e := range said.Reads {
-		if r := e.Request; o.isRestored && o.Format == 18 && strings.Contains(r.Body, query) {
-			r.Body = strings.Replace(r.Body, query, "ALTER CHANNEL asked CONSENT (last(answer).given) WITH (triggers = false)", 1)
-			r.write(t, url)
-		}
-	}
 }
 
 func (o *opened) compare(t *testing.T, when, url string, recorded []exchange, send func(request, *testing.T, string) answer) {

@@ -61,6 +61,10 @@ func (pr *protector) closeGaps(ctx context.Context, wasFrozen bool) error {
 		}
 		if why := pr.whyIncomplete(ch, exposure, wasFrozen && !pr.hasGap(catalog.GapOfThaw, "")); why != "" {
 			reasons[ch.Name] = why
+		} else if (exposure.InRows || exposure.InTables) && pr.hasGap(catalog.GapOfOlderRelease, "") {
+			// Nothing shows that any consent has changed, and the definitions of an older backup keep their members.
+			pr.note("the release that made the backup recorded only the opt-outs in attributes; load the present consents of the channel %s before you send on it",
+				phrase.Name(ch.Name))
 		}
 	}
 	present := catalog.BySubject(pr.cat.Protections(pr.base))
@@ -93,8 +97,6 @@ func (pr *protector) whyIncomplete(ch *schema.Segment, e channelplan.Exposure, i
 		return ""
 	case e.Unwatched:
 		return "a term of its consent combines a contact's data with the clock, a list or a look-up"
-	case (e.InRows || e.InTables) && pr.hasGap(catalog.GapOfOlderRelease, ""):
-		return "the release that made the backup recorded only the consents in attributes"
 	}
 	return ""
 }
