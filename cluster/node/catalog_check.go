@@ -124,6 +124,10 @@ func (n *Node) checkCatalog(ctx context.Context) error {
 	if !n.cfg.Recover {
 		return n.olderCatalog(all)
 	}
+	// The groups have written their schemas under the folder's version, which the older catalog may not have reached.
+	if err := n.raiseCatalog(ctx, min(n.marker.Version(), n.newestVersion())); err != nil {
+		return fmt.Errorf("bring the catalog to the version of the data folder: %w", err)
+	}
 	for _, gap := range all {
 		if err := n.adopt(ctx, gap); err != nil {
 			return fmt.Errorf("take over what the groups know of base %d: %w", gap.base, err)

@@ -76,3 +76,23 @@ func TestRecoveredServerWaitsForAManualBackup(t *testing.T) {
 		}
 	})
 }
+
+// A new catalog begins below the version under which the groups have written their schemas.
+func TestRecoveryWithoutCatalogAdoptsTheNewestRules(t *testing.T) {
+	t.Parallel()
+	f := &restoring{mailing: &mailing{clocked: &clocked{triggered: &triggered{T: t}}}}
+	cfg := node.Config{Dir: t.TempDir()}
+	open := func() {
+		n, err := node.Open(cfg)
+		f.check(err)
+		f.node, f.s = n, api.New(n, api.Config{}).Local()
+	}
+	open()
+	f.do("CREATE BASE shop WITH (spread = 1); CREATE ATTRIBUTE plan TEXT; ALTER ATTRIBUTE plan WITH (history = 30d); UPSERT CONTACT 'a' SET plan = 'pro'")
+	f.check(f.node.Close(t.Context()))
+	f.check(os.RemoveAll(filepath.Join(cfg.Dir, "meta")))
+	cfg.Recover = true
+	open()
+	defer func() { f.check(f.node.Close(context.Background())) }()
+	f.answers("COUNT plan = 'pro'", "1")
+}
