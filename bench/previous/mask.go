@@ -27,8 +27,9 @@ var (
 	eventCache = regexp.MustCompile(`(?m)^\w+,live segments,events by contact,\d+\n`)
 	// clockTime matches a time of day with parts of a second. Examples write none, so it comes from the clock.
 	clockTime = regexp.MustCompile(`\d\d:\d\d:\d\d\.\d+`)
-	// demoTime matches any time of day. The history of the demo ends at the second in which its server starts.
-	demoTime = regexp.MustCompile(`\d\d:\d\d:\d\d(\.\d+)?`)
+	// demoTime matches any time of day, and the long durations between two events. The history of the demo ends at the second in which
+	// its server starts, and its times are rounded to seconds.
+	demoTime = regexp.MustCompile(`\d\d:\d\d:\d\d(\.\d+)?|\b\d{4,}[sm]\b`)
 )
 
 // mask returns a text without what differs between two runs of one program.
