@@ -14,7 +14,7 @@ TEST :=
 PART :=
 ALL  :=
 LINT_VERSION := v2.16.0
-NFPM_VERSION := v2.49.2
+NFPM_VERSION := v2.48.0
 VULN_VERSION := v1.11.0
 # The commit of the last release, which the gate compares with and upgrades from.
 RELEASED := 8ec3ab84
