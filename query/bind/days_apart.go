@@ -139,10 +139,12 @@ func (b *binder) daysBesideNumbers(values []operand) {
 	}
 }
 
-// daysInArith applies toDayCount where an operator takes a number: beside one, and as the days by which a DATE moves.
+// daysInArith applies toDayCount where an operator takes a number: beside one, and as the days by which a DATE moves. A product or
+// a quotient stays a duration, except with a FLOAT: that result must neither be rounded to ms, nor count as exact in a cast.
 func (b *binder) daysInArith(op ast.Op, l, r *operand) {
 	movesDate := (l.E.Type().Kind == schema.KindDate || op == ast.OpAdd && r.E.Type().Kind == schema.KindDate) && b.isWrittenNow()
-	if op <= ast.OpSub && (movesDate || l.E.Type().Numeric() || r.E.Type().Numeric()) {
+	hasFloat := (l.E.Type().Kind == schema.KindFloat || r.E.Type().Kind == schema.KindFloat) && b.isWrittenNow()
+	if hasFloat || op <= ast.OpSub && (movesDate || l.E.Type().Numeric() || r.E.Type().Numeric()) {
 		b.toDayCount(l)
 		b.toDayCount(r)
 	}
