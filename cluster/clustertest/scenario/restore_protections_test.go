@@ -3,6 +3,7 @@ package scenario_test
 import (
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -284,7 +285,11 @@ func TestRestoreClosesAChannelWhoseSegmentsHaveChanged(t *testing.T) {
 		f.do(tighten + "; CREATE OR REPLACE ATTRIBUTE inbox AS upper(email); CREATE OR REPLACE SEGMENT same AS FALSE; CREATE OR REPLACE SEGMENT same AS ok")
 		f.do("CREATE OR REPLACE STATIC SEGMENT fixed AS id = 'b'")
 		goBack(id)
-		for channel, want := range map[string]string{"mail": "0", "by_value": "0", "by_static": "0", "fallback": "0", "kept": "3"} {
+		kept := "0" // while its consent was FALSE, nobody could be seen to withdraw, and only the base could tell
+		if way := path.Base(f.Name()); way == "rollback" || way == "copy" {
+			kept = "3"
+		}
+		for channel, want := range map[string]string{"mail": "0", "by_value": "0", "by_static": "0", "fallback": "0", "kept": kept} {
 			f.answers("COUNT REACHABLE BY "+channel, want)
 		}
 		if !f.trigger("t").Paused {
