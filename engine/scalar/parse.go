@@ -9,6 +9,7 @@ import (
 
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/query/chars"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -216,16 +217,7 @@ func CheckText(text string) error {
 	return nil
 }
 
-func trim(s string) string { return trimEnds(s, " \t\r\n") }
-
-// trimEnds is strings.Trim for blanks, which few texts have. It does not spend time on preparing the set of characters for the others.
-func trimEnds(s, blanks string) string {
-	isVisible := func(c byte) bool { return c > ' ' && c < utf8.RuneSelf }
-	if s != "" && isVisible(s[0]) && isVisible(s[len(s)-1]) {
-		return s
-	}
-	return strings.Trim(s, blanks)
-}
+func trim(s string) string { return chars.Trim(s, " \t\r\n") }
 
 // Quote returns a text for a message, shortened to what a line holds.
 func Quote(text string) string {

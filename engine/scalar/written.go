@@ -10,6 +10,7 @@ import (
 	"golang.org/x/text/currency"
 
 	"github.com/musterdb/muster/engine/scalar/exact"
+	"github.com/musterdb/muster/query/chars"
 )
 
 // Mark is a set of decimal marks.
@@ -92,7 +93,7 @@ func (w *Written) Number(m Mark) (exact.Number, error) {
 
 // TakeApart says how a text is a number, if it is one.
 func TakeApart(text string) (w Written, ok bool) {
-	s := trimEnds(text, blanks)
+	s := chars.Trim(text, blanks)
 	if w.Plain = s == text; s == "" || len(s) > 64 {
 		return w, false
 	}
@@ -140,7 +141,7 @@ func (w *Written) around(s string) (string, bool) {
 			if n == 0 {
 				return "", false
 			}
-			w.Unit, s = s[:n], trimEnds(s[n:], blanks)
+			w.Unit, s = s[:n], chars.Trim(s[n:], blanks)
 		default:
 			return "", false
 		}
@@ -174,13 +175,6 @@ func (w *Written) behind(s string, signed bool) (string, bool) {
 	}
 	w.Unit = rest
 	return number, true
-}
-
-func leadingDigits(s string) (n int) {
-	for n < len(s) && s[n]-'0' <= 9 {
-		n++
-	}
-	return n
 }
 
 // unitBefore returns the length of the currency with which s begins.
@@ -217,7 +211,7 @@ func (w *Written) by(m Mark) (whole, decimals int, fits bool) {
 	s := w.digits
 	if i := strings.IndexByte(s, m.character()); i >= 0 {
 		decimals = len(s) - i - 1
-		if leadingDigits(s[i+1:]) < decimals {
+		if chars.LeadingDigits(s[i+1:]) < decimals {
 			return 0, 0, false
 		}
 		if decimals == 1 && s[i+1] == '0' {
@@ -225,7 +219,7 @@ func (w *Written) by(m Mark) (whole, decimals int, fits bool) {
 		}
 		s = s[:i]
 	}
-	i := leadingDigits(s)
+	i := chars.LeadingDigits(s)
 	if i == len(s) {
 		return len(s), decimals, true
 	}
@@ -235,7 +229,7 @@ func (w *Written) by(m Mark) (whole, decimals int, fits bool) {
 		return 0, 0, false
 	}
 	for whole = i; i < len(s); i += n + 3 {
-		if len(s) < i+n+3 || s[i:i+n] != between || leadingDigits(s[i+n:i+n+3]) < 3 {
+		if len(s) < i+n+3 || s[i:i+n] != between || chars.LeadingDigits(s[i+n:i+n+3]) < 3 {
 			return 0, 0, false
 		}
 		whole += 3

@@ -3,6 +3,8 @@ package calendar
 import (
 	"fmt"
 	"strings"
+
+	"github.com/musterdb/muster/query/chars"
 )
 
 // The patterns of instants that are counted from 1970-01-01 00:00 UTC.
@@ -53,11 +55,11 @@ func readCount(text, unit string) (w written, err error) {
 
 // cutCount returns the digits of a number before and behind its decimal mark.
 func cutCount(text string) (whole, part string, negative, ok bool) {
-	whole, negative = strings.CutPrefix(trimMargins(text), "-")
-	if n := leadingDigits(whole); n+1 < len(whole) && (whole[n] == '.' || whole[n] == ',') {
+	whole, negative = strings.CutPrefix(chars.Trim(text, margins), "-")
+	if n := chars.LeadingDigits(whole); n+1 < len(whole) && (whole[n] == '.' || whole[n] == ',') {
 		whole, part = whole[:n], whole[n+1:]
 	}
-	return whole, part, negative, whole != "" && leadingDigits(whole) == len(whole) && leadingDigits(part) == len(part)
+	return whole, part, negative, whole != "" && chars.LeadingDigits(whole) == len(whole) && chars.LeadingDigits(part) == len(part)
 }
 
 // millisOf returns the millisecond in which a count falls, whose unit has so many decimals of a second.
@@ -82,11 +84,4 @@ func millisOf(whole, part string, decimals int, negative bool) (ms int64, ok boo
 		}
 	}
 	return ms, ms >= FirstInstant
-}
-
-func leadingDigits(s string) (n int) {
-	for n < len(s) && s[n]-'0' <= 9 {
-		n++
-	}
-	return n
 }

@@ -6,6 +6,8 @@ import (
 	"math"
 	"strconv"
 	"strings"
+
+	"github.com/musterdb/muster/query/chars"
 )
 
 // Pattern says how a date is written, such as DD.MM.YYYY or YYYY-MM-DD HH:mm:ss. It is immutable.
@@ -228,7 +230,7 @@ func (p *Pattern) read(text string) (w written, err error) {
 		}
 		return w, err
 	}
-	s := scanner{s: trimMargins(text)}
+	s := scanner{s: chars.Trim(text, margins)}
 	w.precision, w.orders, w.ofFile = ToDay, MonthFirst, p.ofFile
 	var clock clockParts
 	for i := range p.parts {

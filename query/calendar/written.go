@@ -6,6 +6,8 @@ import (
 	"math/bits"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/musterdb/muster/query/chars"
 )
 
 // Order is a set of orders in which the numbers of a written date may stand.
@@ -28,15 +30,6 @@ const pivot = 49
 
 // margins are the characters that may stand round a date.
 const margins = " \t\r\n\u00a0"
-
-// trimMargins does not spend time on preparing the set of characters for a text that has none, as most do.
-func trimMargins(s string) string {
-	isVisible := func(c byte) bool { return c > ' ' && c < utf8.RuneSelf }
-	if s != "" && isVisible(s[0]) && isVisible(s[len(s)-1]) {
-		return s
-	}
-	return strings.Trim(s, margins)
-}
 
 // noSuchMonth is worded only if it is reported. Most dates fail so by one of their orders.
 type noSuchMonth int64
@@ -157,7 +150,7 @@ func (w *written) dayBy(o Order) (int64, error) {
 // Thu Jan 15 14:00:11 2026, each with seconds, and with a zone behind the time, with or without a blank before it.
 func readWritten(s string, ofFile bool) (w written, ok bool) {
 	w.ofFile = ofFile
-	p := scanner{s: trimMargins(s)}
+	p := scanner{s: chars.Trim(s, margins)}
 	w.precision = ToDay
 	if p.s == "" {
 		return w, false
@@ -262,7 +255,7 @@ func (w *written) namedMonthFirst(p *scanner) {
 	w.b, _ = p.short()
 	_ = p.take(',')
 	p.skip(' ')
-	if strings.HasPrefix(p.s[leadingDigits(p.s):], ":") {
+	if strings.HasPrefix(p.s[chars.LeadingDigits(p.s):], ":") {
 		w.clockBeforeYear(p)
 	} else {
 		w.yearOf(p)
@@ -304,7 +297,7 @@ func (w *written) clock(p *scanner) {
 		p.skip(' ')
 		p.blanks()
 		p.s = strings.TrimPrefix(p.s, "at ")
-	} else if leadingDigits(p.s) > 2 {
+	} else if chars.LeadingDigits(p.s) > 2 {
 		w.compactClock(p)
 		return
 	}
@@ -333,7 +326,7 @@ func (w *written) timeOfDay(p *scanner) {
 // compactClock reads the 1400, 140011 or 140011.5 behind the T of 20260115T140011.
 func (w *written) compactClock(p *scanner) {
 	t := clockParts{hour: p.digits(2), minute: p.digits(2)}
-	if w.precision = ToMinute; leadingDigits(p.s) > 0 {
+	if w.precision = ToMinute; chars.LeadingDigits(p.s) > 0 {
 		w.seconds(p, &t)
 	}
 	w.ofDay = t.ofDay()
