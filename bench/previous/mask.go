@@ -2,7 +2,10 @@ package main
 
 import (
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/musterdb/muster/query/calendar"
 )
 
 const proposalText = `what the rows are to the stored events was inferred; [^(]*\(rows = '\w+'\)`
@@ -27,9 +30,10 @@ var (
 	eventCache = regexp.MustCompile(`(?m)^\w+,live segments,events by contact,\d+\n`)
 	// clockTime matches a time of day with parts of a second. Examples write none, so it comes from the clock.
 	clockTime = regexp.MustCompile(`\d\d:\d\d:\d\d\.\d+`)
-	// demoTime matches any time of day, and the long durations between two events. The history of the demo ends at the second in which
-	// its server starts, and its times are rounded to seconds.
-	demoTime = regexp.MustCompile(`\d\d:\d\d:\d\d(\.\d+)?|\b\d{4,}[sm]\b`)
+	// demoTime matches any time of day. The history of the demo ends at the second in which its server starts.
+	demoTime = regexp.MustCompile(`\d\d:\d\d:\d\d(\.\d+)?`)
+	// wholeDuration matches a duration in one unit.
+	wholeDuration = regexp.MustCompile(`\b\d+[smhd]\b`)
 )
 
 // mask returns a text without what differs between two runs of one program.
@@ -49,4 +53,16 @@ func (in *instance) maskClock(text string) string {
 		return demoTime.ReplaceAllString(text, "…")
 	}
 	return clockTime.ReplaceAllString(text, "…")
+}
+
+// differByASecond says whether two texts are equal but for durations that are at most a second apart. So are those between the events
+// of two demos that have started in different seconds, since their times are rounded.
+func differByASecond(a, b string) bool {
+	isClose := func(x, y string) bool {
+		first, _ := calendar.ParseDuration(x)
+		second, _ := calendar.ParseDuration(y)
+		return max(first.MS-second.MS, second.MS-first.MS) <= calendar.Second
+	}
+	return slices.Equal(wholeDuration.Split(a, -1), wholeDuration.Split(b, -1)) &&
+		slices.EqualFunc(wholeDuration.FindAllString(a, -1), wholeDuration.FindAllString(b, -1), isClose)
 }

@@ -151,6 +151,14 @@ func TestMaskKeepsValues(t *testing.T) {
 	}
 }
 
+func TestDurationsOfTheDemoMayDifferByASecond(t *testing.T) {
+	for other, want := range map[string]bool{"7,86399s": true, "7,1d": true, "7,1440m": true, "7,86401s": false, "7,2d": false, "8,86399s": false, "7,": false} {
+		if got := differByASecond("7,86399s", other); got != want {
+			t.Errorf("%s: %v, want %v", other, got, want)
+		}
+	}
+}
+
 func TestMaskKeepsTheMessageOfAnError(t *testing.T) {
 	in := instance{dir: "/d"}
 	if got := in.mask(`{"message":"a","plain":{"message":"\"b\"}","hint":"c"},"hint":"d"}`); got != `{"message":"a","hint":"d"}` {

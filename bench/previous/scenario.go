@@ -120,6 +120,9 @@ func (s scenario) judge(released, candidate []outcome) result {
 		if was.status != succeeded && is.status != succeeded {
 			r.refused = append(r.refused, fmt.Sprintf("%s: %.200q", name, is.message))
 		}
+		if s.demo && differByASecond(was.answer, is.answer) {
+			is.answer = was.answer
+		}
 		lost, gained := without(was.data, is.data), without(is.data, was.data)
 		found := []difference{
 			textDifference(aspectStatus, was.status, is.status),
