@@ -63,13 +63,6 @@ func shortDecimal(f float64, scale uint8) (int64, bool) {
 
 // countSinceEpoch is sinceEpoch for an integer. It is false for the seconds that may be a day with an hour.
 func countSinceEpoch(count int64) (ms int64, ok bool) {
-	switch {
-	case count >= 1e18:
-		return count / 1e6, true
-	case count >= 1e15 && count < 1e16:
-		return count / 1e3, true
-	case count >= 1e12 && count < 1e13:
-		return count, true
-	}
-	return count * calendar.Second, count >= 1e9 && count < 19e8
+	ms, ok = calendar.EpochOfCount(count)
+	return ms, ok && (count < 19e8 || count >= 21e8)
 }

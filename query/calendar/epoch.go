@@ -36,6 +36,19 @@ func ReadEpoch(text string) (ms int64, ok bool) {
 	return millisOf(whole, part, decimals, false)
 }
 
+// EpochOfCount is ReadEpoch for an integer.
+func EpochOfCount(count int64) (ms int64, ok bool) {
+	switch {
+	case count >= 1e18:
+		return count / 1e6, true
+	case count >= 1e15 && count < 1e16:
+		return count / 1e3, true
+	case count >= 1e12 && count < 1e13:
+		return count, true
+	}
+	return count * Second, count >= 1e9 && count < 1e10
+}
+
 // readCount reads a number of a unit of Seconds, Milliseconds or Microseconds.
 func readCount(text, unit string) (w written, err error) {
 	whole, part, negative, ok := cutCount(text)
