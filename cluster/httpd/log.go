@@ -10,6 +10,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/internal/telemetry"
+	"github.com/musterdb/muster/cluster/internal/usererror"
 	"github.com/musterdb/muster/query/complete"
 	"github.com/musterdb/muster/query/phrase"
 )
@@ -66,9 +67,9 @@ func (l requestLog) statement(r *http.Request, in *asked, stats api.Stats, err e
 	}
 	said := append(from(r), "base", phrase.Short(in.Base), "kind", stats.Kind.String(), "took", stats.Elapsed)
 	if err != nil {
-		p := ProblemOf(err)
+		line, column := usererror.Of(err, "request").Position()
 		noteLogged(r)
-		l.failures.Log(r.Context(), "statement failed", p.failure(), append(said, "line", p.Line, "column", p.Column)...)
+		l.failures.Log(r.Context(), "statement failed", failureOf(err), append(said, "line", line, "column", column)...)
 		return
 	}
 	l.log.InfoContext(r.Context(), "slow statement", append(said, "rows", stats.Rows, "statement", complete.WithoutValues(in.Statement))...)
@@ -82,7 +83,7 @@ func (l requestLog) rows(r *http.Request, res *intake.Result, err error) {
 	said := append(from(r), "path", cut(r.URL.Path))
 	if err != nil {
 		noteLogged(r)
-		l.failures.Log(r.Context(), "rows refused", ProblemOf(err).failure(), said...)
+		l.failures.Log(r.Context(), "rows refused", failureOf(err), said...)
 		return
 	}
 	l.failures.Log(r.Context(), "rows rejected", telemetry.Failure{}, append(said, "rows", res.Rows, "rejected", res.Rejected)...)

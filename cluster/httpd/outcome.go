@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/musterdb/muster/cluster/internal/telemetry"
+	"github.com/musterdb/muster/cluster/internal/usererror"
 )
 
 // otherRoute stands for all requests that reach no route. Their paths and methods are of the client's making.
@@ -23,6 +24,12 @@ func outcomeOf(w http.ResponseWriter) *outcome {
 		return &n.outcome
 	}
 	return new(outcome)
+}
+
+// failureOf is for an error whose Problem is not needed.
+func failureOf(err error) telemetry.Failure {
+	known := usererror.Of(err, "request")
+	return telemetry.Failure{Code: known.Code, Reason: known.Reason}
 }
 
 func (p Problem) failure() telemetry.Failure {

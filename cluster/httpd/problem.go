@@ -38,8 +38,19 @@ func ProblemOf(err error) Problem {
 	line, column := known.Position()
 	return Problem{
 		Code: known.Code, Reason: known.Reason, Message: known.Msg, Hint: known.Hint, Line: line, Column: column, Rendered: known.Render(),
-		Question: known.Question, Plain: plain.Of(known.Msg, known.Hint, known.Plain), Advice: adviceIfAny(known.Advice),
+		Question: known.Question, Plain: plainWordsOf(known), Advice: adviceIfAny(known.Advice),
 	}
+}
+
+// tooManyRequests is the plain form of all refusals for load. To word each would cost more than the answer that it replaces, and
+// so deepen an overload.
+var tooManyRequests = &plain.Words{Message: "the server has more requests than it can take now", Hint: "try again in a moment"}
+
+func plainWordsOf(e *diag.Error) *plain.Words {
+	if e.Plain == "" && (e.Reason == diag.Overloaded || e.Code == diag.RateLimited) {
+		return tooManyRequests
+	}
+	return plain.Of(e.Msg, e.Hint, e.Plain)
 }
 
 // status returns the HTTP status of an error.

@@ -282,7 +282,7 @@ func (a *answer) end(stats api.Stats, err error) {
 		err = a.finish(stats)
 	}
 	if err != nil && a.r.Context().Err() == nil { // a client that has left, as each of a WATCH does, is no failure
-		outcomeOf(a.w).failure = ProblemOf(err).failure()
+		outcomeOf(a.w).failure = failureOf(err)
 	}
 	switch {
 	case a.watchStream != nil:

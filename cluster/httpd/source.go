@@ -101,7 +101,7 @@ func putOff(w http.ResponseWriter, r *http.Request, err error) {
 	if errors.Is(err, context.DeadlineExceeded) { // no internal error, for which an alert would fire
 		err = diag.New(diag.Unavailable, diag.Span{}, "the request took too long").Because(diag.Busy)
 	}
-	outcomeOf(w).failure = ProblemOf(err).failure()
+	outcomeOf(w).failure = failureOf(err)
 	p := ProblemOf(diag.New(diag.Unavailable, diag.Span{}, "the source takes nothing now").WithHint("send the request again later; SHOW SOURCES says why"))
 	writeJSON(w, statusForRetry(r), plainError{p})
 }
