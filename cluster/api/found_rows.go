@@ -33,6 +33,7 @@ type foundRows struct {
 	*execution
 	rowSearch
 	rows                rowspool.Rows // of the last run
+	encodedBytes        int64         // of those rows
 	repeated, unsettled rowspool.Set
 }
 
@@ -74,6 +75,7 @@ func (f *foundRows) count() int {
 
 func (f *foundRows) spoolRun(ctx context.Context, run uint32, keys *rowspool.Keys) error {
 	f.rows.Close()
+	f.encodedBytes = 0
 	if f.beginRun != nil {
 		f.beginRun()
 	}
@@ -144,6 +146,7 @@ func (f *foundRows) spoolRow(values []schema.Value, run uint32, keys *rowspool.K
 			to.Value(c.value)
 		}
 	}
+	f.encodedBytes += int64(len(to.B) - start)
 	seen := rowspool.Sighting{Run: run, Row: uint32(to.Len()), Written: rowspool.Hash(to.B[endOfKey:endOfCells]), Read: rowspool.Hash(to.B[endOfCells:])}
 	return cmp.Or(keys.Add(to.B[start:endOfKey], seen), to.EndRow())
 }

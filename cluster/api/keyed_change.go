@@ -154,8 +154,7 @@ type keyedChange struct {
 
 	// withJoin is find as it was written, if that may now select ids which no contact has. Otherwise it is nil.
 	withJoin *writeQuery
-	// isOnePage says that the statement cannot be written in pages. A page would read the writes of those before it, or RETURNING holds
-	// all rows anyway.
+	// isOnePage says that the statement cannot be written in pages. A page would read the writes of those before it.
 	isOnePage bool
 	erasure   *ast.DeleteContacts // nil without NOW; each page costs a snapshot
 
@@ -173,7 +172,7 @@ func (x *execution) boundKeyedChange(stmt ast.Stmt, sch *schema.Schema, opt bind
 	if err != nil {
 		return nil, err
 	}
-	c.isOnePage = c.returning != nil
+	c.isOnePage = c.returning.readsOtherRows()
 	if deletion, ok := stmt.(*ast.DeleteContacts); ok && deletion.Now {
 		c.erasure = deletion
 	}
@@ -315,11 +314,14 @@ func (c *keyedChange) changeFound(ctx context.Context) (shown [][]schema.Value, 
 	if err != nil {
 		return nil, err
 	}
+	if err := c.holdReturned(c.returning, found); err != nil {
+		return nil, err
+	}
 	together := 0
 	switch {
 	case c.isOnePage:
 		together = found.rows.Len()
-		err = cmp.Or(checkKeyedRows(found.count()), c.checkReturned(c.returning, found.count()))
+		err = checkKeyedRows(found.count())
 	case c.erasure != nil:
 		together = maxKeyedRows
 		err = c.refuseMentionedInPages(ctx, found, together)
@@ -332,9 +334,10 @@ func (c *keyedChange) changeFound(ctx context.Context) (shown [][]schema.Value, 
 		changePage = c.deleteRows
 	}
 	err = inOneStep(ctx, c.node, c.target, !found.rows.IsOnePage(together), func(ctx context.Context) error {
-		return found.eachPage(together, func(rows []keyedRow, unsettled []rowKey) (err error) {
+		return found.eachPage(together, func(rows []keyedRow, unsettled []rowKey) error {
 			c.change.stale = append(c.change.stale, unsettled...)
-			shown, err = changePage(ctx, rows)
+			ofPage, err := changePage(ctx, rows)
+			shown = append(shown, ofPage...)
 			return err
 		})
 	})

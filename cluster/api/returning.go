@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -34,6 +35,7 @@ type returning struct {
 	items   []plan.Item
 	masked  []string
 	reads   []write.CheckedColumn // the columns that the items read, and the caller may
+	places  map[uint32]int        // in reads, by the id of the column
 }
 
 // boundReturning checks the RETURNING of a statement before anything is written. It returns nil if there is none.
@@ -54,6 +56,10 @@ func (x *execution) boundReturning(stmt ast.Stmt, t *write.Target, opt bind.Opti
 	if !t.HasEvents() { // events never change
 		r.reads = slices.DeleteFunc(t.Shown(clause.Items, opt), func(c write.CheckedColumn) bool { return x.isMasked(t, c) })
 	}
+	r.places = make(map[uint32]int, len(r.reads))
+	for i, column := range r.reads {
+		r.places[column.ID] = i
+	}
 	return r, nil
 }
 
@@ -68,47 +74,61 @@ func (r *returning) addedTo(checked []write.CheckedColumn) []write.CheckedColumn
 		return checked
 	}
 	checked = slices.DeleteFunc(checked, func(c write.CheckedColumn) bool {
-		return slices.ContainsFunc(r.reads, func(read write.CheckedColumn) bool { return read.ID == c.ID })
+		_, isRead := r.places[c.ID]
+		return isRead
 	})
 	return append(checked, r.reads...)
 }
 
-// valuesOf returns the values that a written or deleted row has in the columns of reads, by their names. A new contact lacks created_at
-// if the shard has chosen it.
-func (r *returning) valuesOf(row *keyedRow) map[string]schema.Value {
-	values := make(map[string]schema.Value, len(r.reads))
-	for _, column := range r.reads {
-		var v schema.Value
-		for _, cells := range [][]cell{row.read, row.cells} {
-			for _, c := range cells {
-				switch {
-				case c.column.ID != column.ID:
-				case c.op.Edits():
-					v, _ = c.op.Edit(v, c.value) // the shard has taken it, so it fits
-				case c.op == change.OpSet:
-					v = c.value
-				case c.op == change.OpNull:
-					v = schema.Value{}
-				}
+// fillValues sets the values that a written or deleted row has in the columns of reads.
+func (r *returning) fillValues(values []schema.Value, row *keyedRow) {
+	clear(values)
+	for _, cells := range [][]cell{row.read, row.cells} {
+		for _, c := range cells {
+			switch i, isRead := r.places[c.column.ID]; {
+			case !isRead:
+			case c.op.Edits():
+				values[i], _ = c.op.Edit(values[i], c.value) // the shard has taken it, so it fits
+			case c.op == change.OpSet:
+				values[i] = c.value
+			case c.op == change.OpNull:
+				values[i] = schema.Value{}
 			}
 		}
-		if !v.Null() || !r.target.IsContacts() || column.ID != uint32(schema.AttrCreatedAt) {
-			values[column.Name] = v
-		}
 	}
-	return values
 }
 
-// isOvertaken says whether the stored values of reads are not those that a row was given.
-func (r *returning) isOvertaken(row *keyedRow, stored []schema.Value) bool {
-	values := r.valuesOf(row)
-	for i := range r.reads {
-		v, isKnown := values[r.reads[i].Name]
-		if isKnown && !readCell(&r.reads[i], v).op.Expects(stored[i], v) {
+// isKnown says whether a value of fillValues is the row's. A new contact lacks created_at if the shard has chosen it.
+func (r *returning) isKnown(column *write.CheckedColumn, v schema.Value) bool {
+	return !v.Null() || !r.target.IsContacts() || column.ID != uint32(schema.AttrCreatedAt)
+}
+
+// valuesOf returns the known values of fillValues by the names of their columns.
+func (r *returning) valuesOf(row *keyedRow) map[string]schema.Value {
+	values := make([]schema.Value, len(r.reads))
+	r.fillValues(values, row)
+	byName := make(map[string]schema.Value, len(values))
+	for i, v := range values {
+		if r.isKnown(&r.reads[i], v) {
+			byName[r.reads[i].Name] = v
+		}
+	}
+	return byName
+}
+
+// isOvertaken says whether the stored values of reads are not those of fillValues.
+func (r *returning) isOvertaken(given, stored []schema.Value) bool {
+	for i, v := range given {
+		if r.isKnown(&r.reads[i], v) && !readCell(&r.reads[i], v).op.Expects(stored[i], v) {
 			return true
 		}
 	}
 	return false
+}
+
+// readsOtherRows says whether the items may show what the statement writes to other rows. r may be nil.
+func (r *returning) readsOtherRows() bool {
+	return r != nil && slices.ContainsFunc(r.written, func(item ast.Item) bool { return !item.Star && readsOtherRows(item.X, r.target.Schema) })
 }
 
 func (r *returning) columns() *arrow.Schema {
@@ -141,6 +161,18 @@ func (x *execution) checkReturned(r *returning, rows int) error {
 	return x.checkExport(int64(rows))
 }
 
+// holdReturned is checkReturned for rows that are written in pages. It also reserves about the memory of the whole answer, so that one
+// which cannot fit is refused before the first write. r may be nil.
+func (x *execution) holdReturned(r *returning, found *foundRows) error {
+	if r == nil {
+		return nil
+	}
+	if err := cmp.Or(checkKeyedRows(found.count()), x.checkReturned(r, found.count())); err != nil {
+		return err
+	}
+	return x.planMemory.add(int64(found.count()*len(r.items))*valueBytes(schema.Value{}) + found.encodedBytes)
+}
+
 // readReturned reads what RETURNING shows of some rows, in their order, on which ORMs rely. It is nil for a row that is missing or was
 // overtaken, and exists tells the two apart. r may be nil.
 func (x *execution) readReturned(ctx context.Context, r *returning, rows []keyedRow) (shown [][]schema.Value, exists []bool, _ error) {
@@ -161,16 +193,18 @@ func (x *execution) readReturned(ctx context.Context, r *returning, rows []keyed
 		positions[row.key] = i
 	}
 	shown, exists = make([][]schema.Value, len(rows)), make([]bool, len(rows))
+	given := make([]schema.Value, len(r.reads))
 	err = x.scanRows(ctx, q, func(row []schema.Value) error {
 		i, asked := positions[keyOfRow(t, row)]
 		if !asked {
 			return nil
 		}
 		exists[i] = true
-		if !r.isOvertaken(&rows[i], row[to:]) {
-			shown[i] = row[from:to]
+		r.fillValues(given, &rows[i])
+		if !r.isOvertaken(given, row[to:]) {
+			shown[i] = slices.Clone(row[from:to]) // the rest of the row must not stay in memory
 		}
-		return x.holdValues(row)
+		return x.holdValues(shown[i])
 	})
 	return shown, exists, err
 }

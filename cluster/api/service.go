@@ -315,7 +315,13 @@ func (x *execution) execute(ctx context.Context, t *parsed) (err error) {
 		return err
 	}
 	ctx = x.inSeries(ctx, t.stmt)
-	err = x.untilCurrent(ctx, t.stmt, func(ctx context.Context) error { return memory.cause(x.dispatch(ctx, t.stmt)) })
+	err = x.untilCurrent(ctx, t.stmt, func(ctx context.Context) error {
+		err := x.dispatch(ctx, t.stmt)
+		if rowsChanged(&x.written) > 0 { // its error says what is written
+			return err
+		}
+		return memory.cause(err)
+	})
 	// What was written may be in the restored base, so such a statement must not be told to repeat itself.
 	if err != nil && rowsChanged(&x.written) == 0 {
 		return node.ExplainDropped(ctx, x.node, x.boundSchema, err)
