@@ -72,6 +72,7 @@ func (b *binder) arith(x *ast.Binary) (plan.Expr, error) {
 	out := b.fold(&plan.Arith{Op: arithOp(x.Op), X: l.E, Y: r.E, T: t})
 	if !restored && !b.postgres() {
 		b.noteType(out, b.typeOfDays(x, l, r, out))
+		b.noteFloatDays(out, arithOp(x.Op), l, r)
 	}
 	return backToMidnight(b, out, restored), nil
 }

@@ -160,11 +160,12 @@ type binder struct {
 
 	dialect ast.Dialect
 	dialectScope
-	sqlTypes   map[plan.Expr]plan.SQLType // see sqlType
-	clocks     map[plan.Expr]plan.Expr    // by the instants that stand for them; see hideClock
-	arrayTexts bool                       // see Options
-	isSQL      bool                       // see Options
-	stores     bool                       // see Options
+	sqlTypes   map[plan.Expr]plan.SQLType     // see sqlType
+	floatDays  map[plan.Expr]func() plan.Expr // see noteFloatDays
+	clocks     map[plan.Expr]plan.Expr        // by the instants that stand for them; see hideClock
+	arrayTexts bool                           // see Options
+	isSQL      bool                           // see Options
+	stores     bool                           // see Options
 	differs    func(diag.Warning)
 
 	onIntegerDivision func(*ast.Binary) error

@@ -106,6 +106,9 @@ func (b *binder) typeOfDays(x *ast.Binary, l, r operand, e plan.Expr) plan.SQLTy
 
 // numberOfDays returns the number that a DURATION of the type t stands for.
 func (b *binder) numberOfDays(duration plan.Expr, t plan.SQLType) plan.Expr {
+	if asFloat := b.floatDays[duration]; asFloat != nil {
+		return asFloat()
+	}
 	if t == daysApart {
 		return callOf(plan.FnFloor, intType, b.unitsOf(duration, calendar.Day))
 	}
@@ -117,11 +120,13 @@ func (b *binder) toDayCount(o *operand) {
 	if !b.countsDays(o.E) || !b.allowsImplicitCasts() {
 		return
 	}
-	t := b.sqlType(o.E)
+	t, isFloat := b.sqlType(o.E), b.floatDays[o.E] != nil
 	o.E = b.numberOfDays(o.E, t)
-	if t == partsOfDays {
+	switch {
+	case isFloat: // the conversions are those of its operands
+	case t == partsOfDays:
 		b.rewrites.noteInDays(o.X)
-	} else if b.rewrites != nil {
+	case b.rewrites != nil:
 		b.rewrites.noteCast(o.X, func(x ast.Expr) ast.Expr { return callSyntax("floor", x.Span(), withDuration(x, ast.OpDiv, "1d")) })
 	}
 }
@@ -139,14 +144,30 @@ func (b *binder) daysBesideNumbers(values []operand) {
 	}
 }
 
-// daysInArith applies toDayCount where an operator takes a number: beside one, and as the days by which a DATE moves. A product or
-// a quotient stays a duration, except with a FLOAT: that result must neither be rounded to ms, nor count as exact in a cast.
+// daysInArith applies toDayCount where an operator takes a number: beside one, and as the days by which a DATE moves.
 func (b *binder) daysInArith(op ast.Op, l, r *operand) {
 	movesDate := (l.E.Type().Kind == schema.KindDate || op == ast.OpAdd && r.E.Type().Kind == schema.KindDate) && b.isWrittenNow()
-	hasFloat := (l.E.Type().Kind == schema.KindFloat || r.E.Type().Kind == schema.KindFloat) && b.isWrittenNow()
-	if hasFloat || op <= ast.OpSub && (movesDate || l.E.Type().Numeric() || r.E.Type().Numeric()) {
+	if op <= ast.OpSub && (movesDate || l.E.Type().Numeric() || r.E.Type().Numeric()) {
 		b.toDayCount(l)
 		b.toDayCount(r)
+	}
+}
+
+// noteFloatDays follows arithmetic whose result countsDays. If a FLOAT has a part in it, its number is computed anew from the numbers
+// of its operands: that of the duration would be rounded to ms, and would count as exact in a cast.
+func (b *binder) noteFloatDays(duration plan.Expr, op plan.ArithOp, l, r operand) {
+	isFloat := func(o operand) bool { return o.E.Type().Kind == schema.KindFloat || b.floatDays[o.E] != nil }
+	if !b.countsDays(duration) || !b.isWrittenNow() || !isFloat(l) && !isFloat(r) {
+		return
+	}
+	if b.floatDays == nil {
+		b.floatDays = map[plan.Expr]func() plan.Expr{}
+	}
+	b.floatDays[duration] = func() plan.Expr {
+		b.toDayCount(&l)
+		b.toDayCount(&r)
+		t, _ := typing.Arith(op, l.E, r.E) // both are numbers
+		return b.fold(&plan.Arith{Op: op, X: l.E, Y: r.E, T: t})
 	}
 }
 
