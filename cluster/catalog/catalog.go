@@ -209,6 +209,8 @@ type state struct {
 	Tenants map[schema.BaseID]TenantID `json:"tenants,omitempty"`
 	// Protections are those on their way to the stores of backups.
 	Protections ProtectionLog `json:"protections,omitzero"`
+	// LastChoices has for each tenant the sequence number of its last protection that may be an opt-out. It outlives a base that has copies.
+	LastChoices map[TenantID]int64 `json:"last_choices,omitempty"`
 	// Restoring has the bases that are being restored.
 	Restoring map[schema.BaseID]*Restoring `json:"restoring,omitempty"`
 	// Principals are the tokens and users.
@@ -506,6 +508,9 @@ func (c *Catalog) dropBase(in *Command) (Result, error) {
 		c.logSurvivors(in.stamp, s, false)
 	}
 	c.st.Backups.Ledger = append(c.st.Backups.Ledger, in.Backups.Ledger...)
+	if len(c.copiesOf(s)) == 0 {
+		delete(c.st.LastChoices, c.tenant(s))
+	}
 	c.forgetBase(s)
 	return Result{Schema: s}, nil
 }
@@ -545,6 +550,9 @@ func (c *Catalog) renameBase(in *Command) (Result, error) {
 	}
 	if c.st.Bases[in.NewName] != nil {
 		return Result{}, exists(in.NewName)
+	}
+	if err := c.checkSuccession(s, in.NewName); err != nil {
+		return Result{}, err
 	}
 	renamed := s.Clone()
 	renamed.Name = in.NewName

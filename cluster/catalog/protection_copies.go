@@ -3,6 +3,8 @@ package catalog
 import (
 	"slices"
 
+	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/phrase"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -35,6 +37,25 @@ func (c *Catalog) logLink(stamp int64, original TenantID, link Protection) {
 	if c.logsProtections() && c.st.Cluster >= VersionOfSafeDefaults {
 		c.logForTenant(stamp, original, link)
 	}
+}
+
+// mayBeOptOut says whether a copy that lacks a protection may mail somebody who has refused.
+func (p *Protection) mayBeOptOut() bool {
+	return p.Kind == RefusalsSubject || p.Kind == GapSubject && p.Name != ""
+}
+
+// checkSuccession refuses a name to a copy with an open channel, if the original of that name has had choices which the copy lacks.
+func (c *Catalog) checkSuccession(sch *schema.Schema, name string) error {
+	lacksChoices := func(o schema.Original) bool {
+		return slices.Contains(o.Names, name) && c.st.LastChoices[TenantID(o.Tenant)] > o.Known
+	}
+	open := slices.IndexFunc(sch.Channels, func(ch schema.Segment) bool { return ch.Text != schema.NobodyConsents })
+	if open < 0 || !slices.ContainsFunc(sch.Originals, lacksChoices) {
+		return nil
+	}
+	return diag.New(diag.Conflict, diag.Span{}, "%q lacks the opt-outs and consents that %q has recorded since it was copied; nothing was renamed", sch.Name, name).
+		WithHint("restore the backup once more, which keeps them; or close this copy's channels, as by ALTER CHANNEL %s CONSENT (FALSE), "+
+			"rename it, and open them when it has the present opt-outs", phrase.Name(sch.Channels[open].Name))
 }
 
 // logSuccessions follows a base's getting its name.

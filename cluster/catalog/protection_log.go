@@ -49,6 +49,9 @@ func (c *Catalog) logForTenant(stamp int64, tenant TenantID, changes ...Protecti
 		if p.Kind != RefusalsSubject && p.Kind != GapSubject && tenant != ServerTenant {
 			log.Defined = log.Sequence
 		}
+		if p.mayBeOptOut() && c.st.Cluster >= VersionOfSafeDefaults {
+			setEntry(&c.st.LastChoices, tenant, log.Sequence)
+		}
 		p.Tenant = tenant
 		p.Sequence = log.Sequence
 		log.Pending = append(log.Pending, p)

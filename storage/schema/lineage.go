@@ -39,14 +39,16 @@ type Original struct {
 	Taken  int64 // when the backup was made, ms
 	// Names are those that the tenant had in the backup, and when it was copied. They are nil if the backup is another database's.
 	Names []string `json:",omitempty"`
+	// Known is the sequence number in the log of protections up to which the copy has the tenant's choices. It is 0 without Names.
+	Known int64 `json:",omitempty"`
 	// Segment and Attr are taken from the counters of the copy's schema, as those of a static segment are.
 	Segment SegmentID
 	Attr    AttrID
 }
 
 // AddOriginal takes the ids for the marks of a copy, and returns their attribute.
-func (s *Schema) AddOriginal(tenant string, taken int64, names []string) AttrID {
-	added := Original{Tenant: tenant, Taken: taken, Names: names, Segment: max(s.NextSegment, 1), Attr: s.NextAttr}
+func (s *Schema) AddOriginal(added Original) AttrID {
+	added.Segment, added.Attr = max(s.NextSegment, 1), s.NextAttr
 	s.NextSegment = added.Segment + 1
 	s.NextAttr++
 	s.Originals = append(s.Originals[:len(s.Originals):len(s.Originals)], added)

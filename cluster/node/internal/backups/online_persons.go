@@ -19,14 +19,17 @@ func (o *onlineRestore) addOriginal() schema.AttrID {
 	if len(o.persons) == 0 || !o.idHoldsHere() || o.cat.ClusterVersion() < catalog.VersionOfSafeDefaults {
 		return 0
 	}
-	var names []string
+	original := schema.Original{Tenant: string(o.sourceTenant()), Taken: o.source.from.Time.UnixMilli()}
 	if o.sameDatabase {
-		names = append(names, o.job.Base)
+		original.Names = append(original.Names, o.job.Base)
 	}
 	if o.original != nil && o.original.Name != o.job.Base {
-		names = append(names, o.original.Name)
+		original.Names = append(original.Names, o.original.Name)
 	}
-	return o.target.AddOriginal(string(o.sourceTenant()), o.source.from.Time.UnixMilli(), names)
+	if original.Names != nil {
+		original.Known = o.cat.ProtectionLog().Sequence // the protections are read after this
+	}
+	return o.target.AddOriginal(original)
 }
 
 // collectPersons takes nil for a group that has no shard of the base.
