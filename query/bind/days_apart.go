@@ -144,9 +144,10 @@ func (b *binder) daysBesideNumbers(values []operand) {
 	}
 }
 
-// daysInArith applies toDayCount where an operator takes a number: beside one, and as the days by which a DATE moves.
+// daysInArith applies toDayCount where an operator takes a number: beside one, and as the whole days by which a DATE moves.
 func (b *binder) daysInArith(op ast.Op, l, r *operand) {
 	movesDate := (l.E.Type().Kind == schema.KindDate || op == ast.OpAdd && r.E.Type().Kind == schema.KindDate) && b.isWrittenNow()
+	movesDate = movesDate && b.sqlType(l.E) != partsOfDays && b.sqlType(r.E) != partsOfDays
 	if op <= ast.OpSub && (movesDate || l.E.Type().Numeric() || r.E.Type().Numeric()) {
 		b.toDayCount(l)
 		b.toDayCount(r)

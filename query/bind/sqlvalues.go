@@ -233,14 +233,18 @@ func movedDate(b *binder, op ast.Op, date, days operand) plan.Expr {
 
 // inDays converts the difference of two DATEs to a number of days, where a number is required.
 func (b *binder) inDays(o *operand) {
-	if castToDays(b, o) {
+	if b.floatDays[o.E] != nil {
+		b.toDayCount(o)
+	} else if castToDays(b, o) {
 		b.rewrites.noteInDays(o.X)
 	}
 }
 
 // compareInDays is inDays for a comparison with a number. If it can, the stored form converts the number instead, as in > 30d.
 func compareInDays(b *binder, o *operand, number operand) {
-	if castToDays(b, o) && !b.rewrites.noteDaysLiteral(number) {
+	if b.floatDays[o.E] != nil {
+		b.toDayCount(o)
+	} else if castToDays(b, o) && !b.rewrites.noteDaysLiteral(number) {
 		b.rewrites.noteInDays(o.X)
 	}
 }
