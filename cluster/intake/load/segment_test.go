@@ -26,6 +26,16 @@ func TestFailedDownload(t *testing.T) {
 	s.says("CREATE LIST dach FROM '@/x.csv'", "error:", "may be a value or the name of the column")
 }
 
+func TestListWhoseFirstLineIsARow(t *testing.T) {
+	s := newShop(t)
+	for _, text := range []string{"ann@x.com,complained\nbob@x.com,\n", "ann@x.com,Hard bounce\nbob@x.com,spam\n", "ann,complained\nbob,\n"} {
+		s.file("x.csv", text)
+		s.says("CREATE LIST blocked FROM '@/x.csv'", "error:", "may be a value or the name of the column")
+	}
+	s.file("x.csv", "email,reason\nann@x.com,\nbob@x.com,spam\n")
+	s.says("CREATE LIST blocked FROM '@/x.csv'", "Values:2")
+}
+
 func TestFileOfIDs(t *testing.T) {
 	s := newShop(t, "UPSERT CONTACT '17850' SET n = 1", "UPSERT CONTACT 'ann@example.com' SET n = 1", "UPSERT CONTACT '1.5E+3' SET n = 1")
 	const create = "CREATE OR REPLACE STATIC SEGMENT s FROM "

@@ -116,7 +116,7 @@ func FromHeader(r *tabular.Reader, b *tabular.Batch, opt tabular.Options) bool {
 func CheckHeader(name string, b *tabular.Batch, opt tabular.Options) error {
 	// A word alone may also be what a failed download says. That must be refused as a file without rows, and not offered as a value.
 	isLoneWord := b == nil && (shapeOf(name) == lowerCase || shapeOf(name) == mixedCase)
-	if opt.Dialect.SaysHeader() || name == "id" || isLoneWord || b != nil && hasName(b) {
+	if opt.Dialect.SaysHeader() || name == "id" || isLoneWord || b != nil && shapeOf(name) != notAWord && hasName(b) {
 		return nil
 	}
 	return &tabular.Problem{
@@ -125,16 +125,20 @@ func CheckHeader(name string, b *tabular.Batch, opt tabular.Options) error {
 	}
 }
 
-// hasName says whether some column is headed by a word of a shape that none of its cells has.
+// hasName says whether some column has cells, and is headed by a word of a shape that none of them has.
 func hasName(b *tabular.Batch) bool {
 	return slices.ContainsFunc(b.Columns, func(column tabular.Column) bool {
-		header := shapeOf(column.Name)
+		header, hasCells := shapeOf(column.Name), false
 		for i := range b.Rows {
-			if !column.Null(i) && shapeOf(string(column.Texts.At(i))) == header {
+			if column.Null(i) {
+				continue
+			}
+			hasCells = true
+			if shapeOf(string(column.Texts.At(i))) == header {
 				return false
 			}
 		}
-		return header != notAWord
+		return hasCells && header != notAWord
 	})
 }
 
