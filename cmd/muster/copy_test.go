@@ -354,7 +354,7 @@ func TestCopyInterrupted(t *testing.T) {
 	if code != exitFailed {
 		t.Errorf("ended with %d", code)
 	}
-	mustSay(t, out.String(), "interrupted", "16384 rows of the file are in", "once more to go on")
+	mustSay(t, out.String(), "interrupted", "at least 16384 rows of the file are in", "once more to go on")
 	mustSay(t, s.run(exitOK, load), "already in")
 	s.is("COUNT count(seen) = 1", "60000")
 }

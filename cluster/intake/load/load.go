@@ -557,7 +557,7 @@ func (l *loader) interrupted(err error) error {
 		how += ", without AGAIN, which would begin from the first row"
 	}
 	if errors.Is(err, context.Canceled) {
-		return diag.New(diag.Canceled, diag.Span{}, "the load was interrupted; %d rows of the file are in", l.report.before+l.report.stored).WithHint("%s", how)
+		return diag.New(diag.Canceled, diag.Span{}, "the load was interrupted; at least %d rows of the file are in", l.report.before+l.report.stored).WithHint("%s", how)
 	}
 	l.report.note(how + ": no row counts twice")
 	return err
