@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 
@@ -21,10 +22,13 @@ const (
 	GapOfTable
 	// GapOfThaw says that a base has taken writes again, so a backup that has it frozen is not its last state.
 	GapOfThaw
-	// GapOfOlderRelease is never logged. Before VersionOfSafeDefaults, no gap was, and only attributes were watched.
+	// GapOfOlderRelease says that a base has been upgraded to VersionOfSafeDefaults. Before that, no gap was logged, and only attributes
+	// were watched.
 	GapOfOlderRelease
-	// GapOfErasedSuccessor is never logged either. The erasure of a successor deletes its opt-outs from the ledger.
+	// GapOfErasedSuccessor is never logged. The erasure of a successor deletes its opt-outs from the ledger.
 	GapOfErasedSuccessor
+	// GapOfOlderBackup is never logged either. The backup is from before VersionOfSafeDefaults, and may be the base's last state.
+	GapOfOlderBackup
 )
 
 // On returns the protection of a gap.
@@ -57,6 +61,15 @@ func (c *Catalog) logGaps(in *Command, was, sch *schema.Schema, before, after []
 		c.logProtections(in.stamp, sch, GapOfThaw.On(""))
 	case in.Op != OpRewrite: // a rewrite keeps the meaning
 		c.logProtections(in.stamp, sch, gapsBetween(before, after)...)
+	}
+}
+
+// logUpgradeGaps follows the raise to VersionOfSafeDefaults.
+func (c *Catalog) logUpgradeGaps(stamp int64) {
+	for _, name := range slices.Sorted(maps.Keys(c.st.Bases)) {
+		if sch := c.st.Bases[name]; len(sch.Channels) > 0 {
+			c.logProtections(stamp, sch, GapOfOlderRelease.On(""))
+		}
 	}
 }
 

@@ -88,14 +88,8 @@ func (c *Command) mayProtect() bool {
 // watchProtections is called before a command is applied, and its result if that has succeeded. Comparing the two states needs no
 // operation to report what it has touched.
 func (c *Catalog) watchProtections(in *Command) (logChanges func()) {
-	if in.Op == OpRaiseCluster && !c.logsProtections() {
-		return func() {
-			c.logAllProtections(in.stamp)
-			c.logAllAccess(in.stamp)
-		}
-	}
-	if in.Op == OpRaiseCluster && !c.logsAccess() {
-		return func() { c.logAllAccess(in.stamp) }
+	if in.Op == OpRaiseCluster {
+		return c.watchRaise(in)
 	}
 	if !c.logsProtections() || !in.mayProtect() {
 		return func() {}
@@ -152,4 +146,20 @@ func (c *Catalog) logErasedTenant(stamp int64, sch *schema.Schema) {
 	log := &c.st.Protections
 	log.Pending = slices.DeleteFunc(slices.Clone(log.Pending), func(p Protection) bool { return p.Tenant == erased })
 	c.logProtections(stamp, sch, Protection{Subject: Subject{Kind: ErasedTenantSubject}})
+}
+
+// watchRaise is watchProtections for a raise of the cluster's version. It logs what the older version has not.
+func (c *Catalog) watchRaise(in *Command) (logChanges func()) {
+	hadProtections, hadAccess, hadGaps := c.logsProtections(), c.logsAccess(), c.st.Cluster >= VersionOfSafeDefaults
+	return func() {
+		if !hadProtections {
+			c.logAllProtections(in.stamp)
+		}
+		if !hadProtections || !hadAccess {
+			c.logAllAccess(in.stamp)
+		}
+		if !hadGaps && c.st.Cluster >= VersionOfSafeDefaults {
+			c.logUpgradeGaps(in.stamp)
+		}
+	}
 }

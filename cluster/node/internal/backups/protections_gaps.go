@@ -28,7 +28,7 @@ func unloggedGaps(cat *catalog.Catalog, sch *schema.Schema, later []catalog.Prot
 		}
 	}
 	if isOlder && hasChannels(sch) {
-		gaps = append(gaps, catalog.GapOfOlderRelease.On(""))
+		gaps = append(gaps, catalog.GapOfOlderBackup.On(""))
 	}
 	for i := range gaps {
 		gaps[i].Tenant = cat.Tenant(sch)
@@ -61,8 +61,8 @@ func (pr *protector) closeGaps(ctx context.Context, wasFrozen bool) error {
 		}
 		if why := pr.whyIncomplete(ch, exposure, wasFrozen && !pr.hasGap(catalog.GapOfThaw, "")); why != "" {
 			reasons[ch.Name] = why
-		} else if (exposure.InRows || exposure.InTables) && pr.hasGap(catalog.GapOfOlderRelease, "") {
-			// Nothing shows that any consent has changed, and the definitions of an older backup keep their members.
+		} else if (exposure.InRows || exposure.InTables) && pr.hasGap(catalog.GapOfOlderBackup, "") {
+			// Nothing shows that the base has lived on, and the definitions of an older backup keep their members.
 			pr.note("the release that made the backup recorded only the opt-outs in attributes; load the present consents of the channel %s before you send on it",
 				phrase.Name(ch.Name))
 		}
@@ -97,6 +97,8 @@ func (pr *protector) whyIncomplete(ch *schema.Segment, e channelplan.Exposure, i
 		return ""
 	case e.Unwatched:
 		return "a term of its consent combines a contact's data with the clock, a list or a look-up"
+	case (e.InRows || e.InTables) && pr.hasGap(catalog.GapOfOlderRelease, ""):
+		return "the base went on under a release that recorded only the consents in attributes"
 	}
 	return ""
 }
