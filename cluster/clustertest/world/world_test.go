@@ -17,7 +17,7 @@ import (
 var playsAll = flag.Bool("all", false, "play all committed seeds, and not only one")
 
 // firstCommittedSeed is the world's own, because its histories must be played several times before another one is committed.
-const firstCommittedSeed = 2000
+const firstCommittedSeed = 2100
 
 // committedCounts has the number of seeds by the number of nodes.
 var committedCounts = map[int]uint64{1: 40, 3: 10}
