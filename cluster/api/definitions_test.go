@@ -215,7 +215,7 @@ func TestDefinitionsForgetNothing(t *testing.T) {
 		}
 	}
 	state, _ := reflect.TypeFor[catalog.Catalog]().FieldByName("st")
-	known := strings.Fields("Bases Triggers Channels Campaigns Sources  Cluster NextBase Loads Merges Operations Backups Placement Suppressions Versions Stalls Principals Unpurged Erasing Created Restoring Tenants Protections SpentTokens Leftovers")
+	known := strings.Fields("Bases Triggers Channels Campaigns Sources  Cluster NextBase Loads Merges Operations Backups Placement Suppressions Versions Stalls Principals Unpurged Erasing Created Restoring Tenants Protections SpentTokens Leftovers LastChoices")
 	for field := range state.Type.Fields() {
 		if !slices.Contains(known, field.Name) {
 			t.Errorf("the catalog has %s: if those are definitions, add them to catalog.Definitions; then list the name here", field.Name)
