@@ -105,9 +105,10 @@ func (d *frontend) mustAll(statements ...string) {
 }
 
 // correct replaces the sale that has the id of a row.
+// correct stores a row, or replaces the contact's own event with its id. After a merge, another contact may have that id too.
 func (d *frontend) correct(row string) {
 	d.t.Helper()
-	if r := d.upload("COPY sale FROM 'f.csv' WITH (replace_by_id)", "contact,time,line,n\n"+row+"\n"); strings.Contains(r.body, `"error"`) {
+	if r := d.upload("COPY sale FROM 'f.csv' WITH (replace_by_id, accept = 'shared_keys')", "contact,time,line,n\n"+row+"\n"); strings.Contains(r.body, `"error"`) {
 		d.t.Fatal(r.body)
 	}
 }

@@ -118,7 +118,7 @@ func areNull(cols []arrow.Array, row int) bool {
 }
 
 // mayBeNotes says whether the rows from first on have the bytes of notes below a spreadsheet's table: they follow a row of nulls, and
-// have a value in the first column alone. The reader may leave them out if it says so. A table with ids has no row of nulls.
+// have a value in the first column alone. The reader may leave them out if it says so, or ask. A table with ids has no row of nulls.
 func mayBeNotes(rec arrow.Record, first int) bool {
 	for row := first; row < int(rec.NumRows()); row++ {
 		if !areNull(rec.Columns()[1:], row) {
@@ -144,7 +144,10 @@ func sameTexts(t *testing.T, round int, format Format, file string, rec arrow.Re
 			continue
 		}
 		if at >= back.Rows {
-			if _, err := in.Next(); errors.Is(err, io.EOF) && mayBeNotes(rec, row) && strings.Contains(strings.Join(in.Notes(), "\n"), "notes below the table") {
+			_, err := in.Next()
+			read, _ := dump(strings.NewReader(file), Options{Format: format})
+			isTold := strings.Contains(strings.Join(in.Notes(), "\n"), "notes below the table") || strings.Contains(read, "say totals = 'skip'")
+			if errors.Is(err, io.EOF) && mayBeNotes(rec, row) && isTold {
 				return
 			}
 			t.Fatalf("round %d: row %d is missing\n%q", round, row, file)

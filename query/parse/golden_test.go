@@ -146,6 +146,11 @@ func bare(v reflect.Value) {
 					x.X = p.X
 				}
 			}
+			if s, ok := reflect.TypeAssert[*ast.Select](v); ok && len(s.Items) > 0 { // it also brackets a first column that opens with distinct(…)
+				if p, ok := s.Items[0].X.(*ast.Paren); ok && strings.HasPrefix(print.Expr(p.X), "distinct(") {
+					s.Items[0].X = p.X
+				}
+			}
 			bare(v.Elem())
 		}
 	case reflect.Slice:

@@ -153,6 +153,8 @@ func (s *saver) check(cond string, params replay.Params) {
 			expect("the campaign", s.send("COUNT "+s.audience(), nil, ast.Muster))
 		case made.err == nil:
 			expect(form.counted, s.send("COUNT "+form.counted, nil, dialect))
+		case s.zone != nil && dialect == ast.PostgreSQL && strings.Contains(made.String(), "count months only in the base's time zone"):
+			return // the one condition that cannot be saved in another zone
 		default:
 			expect(form.create, made)
 			return
