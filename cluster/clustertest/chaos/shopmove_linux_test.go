@@ -47,7 +47,7 @@ func (y *shopYear) move() {
 		y.run(match[1])
 	}
 	y.kills.Add(1)
-	y.c.anyNode().admin("backup", "--to", y.t.TempDir())
+	y.c.anyNode().admin("backup", "--to", y.ownStore())
 	old.anyNode().ask("DROP BASE " + base + " NOW")
 	for _, p := range old.nodes {
 		p.kill()

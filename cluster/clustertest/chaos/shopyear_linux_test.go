@@ -250,6 +250,9 @@ func (y *shopYear) eraseSomebody() {
 	}
 }
 
+// ownStore is the only store of the present servers. Restored ones would need a backup by hand in each further one.
+func (y *shopYear) ownStore() string { return filepath.Join(y.c.dir, "backups") }
+
 // loseEverything makes a backup, erases two people, sends a letter, and restores that backup in the place of all nodes. The shop then
 // plans that letter again.
 func (y *shopYear) loseEverything() {
@@ -260,7 +263,7 @@ func (y *shopYear) loseEverything() {
 	y.awaitMails()
 	y.noteDelayed()
 	y.club.settle()
-	store := filepath.Join(y.c.dir, "backups")
+	store := y.ownStore()
 	backUp := func(p *process) error {
 		_, err := p.run("admin", "backup", "--to", store)
 		return err
