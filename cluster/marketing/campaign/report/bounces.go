@@ -140,10 +140,26 @@ func (c *crediting) defineLastMessages(claims string) bool {
 	if c.mailings[0].kind == kindTotal && !c.lastMailOnly { // an earlier mail has the purchase too
 		isLast = "count(*) OVER (" + ofClaim + ") = 1"
 	}
-	c.define("last_messages", "SELECT r.contact, r.time, r.mailing, t.time AS mail_time, t.label, t.names_campaign "+
+	last := fmt.Sprintf("SELECT r.contact, r.time, r.counted_at, r.mailing, t.time AS mail_time, t.label, t.names_campaign, t.standing "+
 		"FROM (SELECT DISTINCT contact, time, time AS counted_at, mailing FROM %s) AS r "+
 		"JOIN messages AS t ON t.contact = r.contact AND t.mailing = r.mailing AND %s QUALIFY %s", claims, c.isInWindow(), isLast)
+	if c.mailings[0].kind == kindTotal && c.hasDuplicateMails {
+		last = c.withoutSharedMails(last)
+	}
+	c.define("last_messages", "%s", last)
 	return true
+}
+
+// withoutSharedMails takes from a total's query of last messages the purchases that another campaign has by a mail to the same address.
+func (c *crediting) withoutSharedMails(lastMessages string) string {
+	c.define("last_own_messages", "%s", lastMessages)
+	hasIt := "t.plan_name != r.label"
+	if c.lastMailOnly {
+		hasIt += " AND (t.time > r.mail_time OR (t.time = r.mail_time AND t.owner_standing > r.standing))"
+	}
+	c.define("shared_purchases", "SELECT r.contact, r.time FROM last_own_messages AS r "+
+		"JOIN duplicate_mails AS t ON t.contact = r.contact AND t.mailing = r.mailing AND %s WHERE %s", c.isInWindow(), hasIt)
+	return "SELECT r.* FROM last_own_messages AS r LEFT JOIN shared_purchases AS s ON s.contact = r.contact AND s.time = r.time WHERE s.contact IS NULL"
 }
 
 // defineBouncedByTime defines the time of the last mail before a contact's last bounce that names no campaign, for each type of

@@ -65,6 +65,8 @@ type crediting struct {
 	reach    span  // the times of the reactions that can follow a mail of the batch, and of the mails that compete for them
 	earliest int64 // ms: no earlier reaction can name a mailing
 	claims   []string
+
+	hasDuplicateMails bool // duplicate_mails is defined
 }
 
 // eachCredit calls use with what some reactions add to the rows.
@@ -439,7 +441,8 @@ func (c *crediting) contestingDuplicates(standings map[owner]int) string {
 			numbers[name] = number
 		}
 	}
-	campaigns := c.table("sharing_campaigns", "plan_name", "mailing", "contest", "standing", "is_on_time", "is_stored")
+	campaigns := c.table("sharing_campaigns", "plan_name", "mailing", "contest", "standing", "owner_standing", "is_on_time", "is_stored")
+	ofOwners := c.standingsOfOwners() // also in a total
 	var stored span
 	for _, name := range slices.Sorted(maps.Keys(c.duplicates)) {
 		d, number := c.duplicates[name], numbers[name]
@@ -451,7 +454,7 @@ func (c *crediting) contestingDuplicates(standings map[owner]int) string {
 		if c.lastMailOnly {
 			contest = openContest
 		}
-		campaigns.add(name, number, contest, standing, d.isOnTime, number != noMailing && c.mailings[number-1].stored != nil)
+		campaigns.add(name, number, contest, standing, ofOwners[owner{name, kindCampaign}], d.isOnTime, number != noMailing && c.mailings[number-1].stored != nil)
 		stored = stored.with(d.stored)
 	}
 	if campaigns.isEmpty() {
@@ -465,7 +468,9 @@ func (c *crediting) contestingDuplicates(standings map[owner]int) string {
 	}, ", ")
 	hasArrived, withBounces := c.hasArrivedAtAddress()
 	isOwn := campaign.AllOf(fmt.Sprintf("c.mailing != %d", noMailing), c.periodOf("e.mail_time"), hasArrived)
-	c.define("duplicate_mails", "SELECT e.contact, e.mail_time AS time, c.plan_name, c.contest, c.standing, CASE WHEN %s THEN c.mailing ELSE %d END AS mailing, "+
+	c.hasDuplicateMails = true
+	c.define("duplicate_mails", "SELECT e.contact, e.mail_time AS time, c.plan_name, c.contest, c.standing, c.owner_standing, "+
+		"CASE WHEN %s THEN c.mailing ELSE %d END AS mailing, "+
 		"CASE WHEN c.is_stored THEN e.due ELSE e.mail_time END AS sent_at FROM (SELECT %s %s) AS e JOIN sharing_campaigns AS c ON c.plan_name = e.plan_name%s "+
 		"WHERE c.is_on_time OR e.is_noted", isOwn, noMailing, entries, from(plans), withBounces)
 	isOfBatch := fmt.Sprintf("t.mailing != %d", noMailing)
