@@ -78,6 +78,7 @@ func TestFault31BurstOfWrites(t *testing.T) {
 				t.Errorf("%d batches were acknowledged, and there are %s contacts", storedBatches, got)
 			}
 
+			httpClient.CloseIdleConnections() // the first burst has left unused ones, which the server is about to close for their silence
 			storedInserts := atOnce(t, c.nodes, inserts, func(ctx context.Context, p *process, i int) error {
 				_, err := p.query(ctx, wideInsert(i, insertRows), "base=wide")
 				return err
