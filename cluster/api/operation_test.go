@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/engine/incremental/transition"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/write"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // newTriggeredShop is a recordedShop with the contacts a to d, whose n is 1 to 4. POST @ in its statements names a receiver on loopback.
@@ -47,6 +48,7 @@ func (s *recordedShop) unchanged() func(by string) {
 }
 
 func TestDefinitionsSayWhatTriggersGet(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	for i, c := range []struct{ setup, replacement, answer string }{
 		{"CREATE LIVE SEGMENT s AS n < 3", "LIVE SEGMENT s AS n > 1 REFRESH EVERY 1h", "live segment s %s"},
@@ -186,6 +188,7 @@ func TestWhoMaySilenceAndSeeTriggers(t *testing.T) {
 
 // TestOperationOutlastsAFreeze tells by the operations of a second base that enough time has passed.
 func TestOperationOutlastsAFreeze(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	var elapsed atomic.Int64
 	const segment, entered = "CREATE LIVE SEGMENT one AS n = 1", "COUNT ENTERED SEGMENT one WITHIN 1h"

@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/query/lex"
 	"github.com/musterdb/muster/query/write"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // renamesOf returns a statement for each name of a schema, with %[1]s for its old name and %[2]s for its new one. Columns come first.
@@ -57,6 +58,7 @@ func renamesOf(sch *schema.Schema) (statements, names []string) {
 // Every name of a base with all kinds of definitions is changed. Its dump can then be loaded, so each definition has followed. When the
 // names are changed back, so are the definitions.
 func TestEveryDefinitionFollowsEveryRename(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	script, err := os.ReadFile("testdata/everything.sql")
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/apitest"
 	"github.com/musterdb/muster/cluster/intake"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // filledShop is a base of 16 shards, more than an answer opens ahead, whose contacts c0 … have n, an INT, and each an event with the same n.
@@ -37,6 +38,7 @@ func filledShop(t *testing.T, contacts int) *Session {
 // TestReadersDuringTypeChanges: who asks while an attribute and a property get other types, again and again, has the whole
 // answer under one type or another, and never hears of the change.
 func TestReadersDuringTypeChanges(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	const contacts = 4000
 	s := filledShop(t, contacts)

@@ -109,6 +109,7 @@ func (o *interloper) BeforeWrite(context.Context, *schema.Schema, []change.Part,
 
 // A cell that did not equal itself would keep a statement from ever ending, and one that equalled another would lose a write.
 func TestPreconditionsOfAllTypes(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	for kind, values := range map[string][]string{
 		"INT":        {"-9223372036854775807", "0"},

@@ -152,6 +152,7 @@ func TestErasureByConditionIsFinishedByItsRepetition(t *testing.T) {
 }
 
 func TestAbandonedErasureIsFinishedByTheServer(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	p := newPlatform(t)
 	sch, err := p.node.Schema("a")
 	p.check(err)
@@ -203,6 +204,7 @@ func TestErasureLeavesTheNeighboursFilesAlone(t *testing.T) {
 }
 
 func TestDroppedBaseLeavesTheDisk(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	p := newPlatform(t)
 	restore := p.backUp(t.TempDir())
 	p.run("", "RENAME BASE a TO renamed")

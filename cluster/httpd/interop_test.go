@@ -15,6 +15,7 @@ import (
 	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/query/calendar"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // readback is an answer with all types in every format, in files that other programs read.
@@ -154,6 +155,7 @@ func tool(t *testing.T, name string) string {
 
 // TestReadBack has other programs read answers in every format, and compares what they see.
 func TestReadBack(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	r := newReadback(t)
 	for program, module := range map[string]string{"stdlib": "csv", "pyarrow": "pyarrow.parquet", "duckdb": "duckdb"} {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // proposed runs a statement, and returns those that its warnings propose.
@@ -165,6 +167,7 @@ func (p *providers) mailchimp(second int, domain, step string) {
 }
 
 func TestMailchimpsChoicesCountInAnyOrder(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	p := withProviders(t, "chimp WEBHOOK INTO mail (contact BY email = email) WITH (preset = mailchimp)")
 	p.must("shop", mailChannel)
 	// Contacts have the addresses a and b. No step overtakes a semicolon.

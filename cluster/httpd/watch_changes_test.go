@@ -367,6 +367,7 @@ func TestCopyOfAllSegmentsEqualsTheBase(t *testing.T) {
 }
 
 func TestRunningWatchOfAllSegments(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	d := changingShop(t, "", 4)
 	d.mustAll("ALTER BASE shop WITH (changes = none)", "UPSERT CONTACT 'ann' SET n = 1")
 	w := d.watch("WATCH SEGMENTS WITH (fields = (n))")

@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/incremental/transition"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // watchedShop returns two frontends to a base whose live segment vip has anna: one as usual, and one with limits for watching.
@@ -143,6 +144,7 @@ func TestWatchRefusals(t *testing.T) {
 }
 
 func TestWatchOutlastsTimeLimit(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	_, d, _ := watchedShop(t, api.Config{StatementTime: time.Second, ProgressEvery: 600 * time.Millisecond}, Config{})
 	d.watch("WATCH SEGMENT vip").expect(firstMark, caughtUpMark, caughtUpMark, caughtUpMark)
 }

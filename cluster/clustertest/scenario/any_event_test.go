@@ -3,9 +3,12 @@ package scenario_test
 import (
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestCampaignMakesNobodyActive(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("TRACK sent FOR 'c1' (subject = 'x', size = 3); CREATE LIVE SEGMENT dormant AS DID NOT ANY EVENT WITHIN 30d")
 	f.do("CREATE LIVE SEGMENT odd AS DID ANY EVENT[subject = 'x'] OR sum(ANY EVENT.size) > 0; CREATE TRIGGER t ON SEGMENT dormant" + f.to)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // newSharing has the contacts 2k and 2k + 1 share an address.
@@ -310,6 +311,7 @@ func TestADuplicateCountsWhileFollowUpsWait(t *testing.T) {
 }
 
 func TestAnAddressIsInThePartOfItsRecipient(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const targeted, targetedBought, heldOut, heldOutBought = 12, 13, 14, 15
 	f := newSharing(t)
 	f.do("ALTER EVENT purchase ID event_id; CREATE WATERFALL w AS a: n % 3 = 0, b")
@@ -333,6 +335,7 @@ func TestAnAddressIsInThePartOfItsRecipient(t *testing.T) {
 }
 
 func TestADuplicateReactsForItsRecipientInTheConditions(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const openedIf, boughtIf = 21, 23
 	f := newSharing(t)
 	f.do("ALTER EVENT open ID event_id; ALTER EVENT purchase ID event_id; CREATE SEGMENT s AS n < 50")

@@ -14,6 +14,7 @@ import (
 	"github.com/musterdb/muster/query/calendar"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // campaigning has 200 contacts with n from 0, who have consented, and the channels mail and sms. Those below 20 have phones. It is noon.
@@ -146,6 +147,7 @@ func TestNoRequestBeginsAfterCancel(t *testing.T) {
 }
 
 func TestSendNamesWhatWasReviewed(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("CREATE SEGMENT inner_circle AS n < 20; CREATE SEGMENT s AS IN SEGMENT inner_circle; CREATE CAMPAIGN c FOR IN SEGMENT s WITH (channel = mail)")
 	f.says("SEND CAMPAIGN c WITH (dry_run)", "mail | 20 | 0 | 0 | 0 |")
@@ -163,6 +165,7 @@ func TestSendNamesWhatWasReviewed(t *testing.T) {
 }
 
 func TestMovedCampaignKeepsItsKeysThroughARestore(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("CREATE CAMPAIGN c FOR TRUE WITH (channel = mail, split = (a = 50, b = 50), at = now() + CASE WHEN n < 50 THEN 1h ELSE 9h END); SEND CAMPAIGN c")
 	restore := f.backUp()
@@ -201,6 +204,7 @@ func TestCampaignMailsAnAddressOnce(t *testing.T) {
 }
 
 func TestCampaignFallsBack(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("UPDATE contacts SET opt_in = FALSE WHERE n IN (14, 21); UPSERT CONTACT 'c15' SET phone = '+4814'; TRACK open FOR 'c19' AT now() - 1h")
 	f.do("CREATE CAMPAIGN c FOR n BETWEEN 14 AND 21 WITH (channel = mail, fallback = sms, fallback_after = 2d); SEND CAMPAIGN c")
@@ -226,6 +230,7 @@ func TestResumeRetriesWhatHasFailed(t *testing.T) {
 }
 
 func TestCampaignIsNotDoneWhileItRetries(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.reject.Store(true)
 	f.do("CREATE CAMPAIGN c FOR n < 2 WITH (channel = mail); SEND CAMPAIGN c")
@@ -245,6 +250,7 @@ func TestCampaignIsNotDoneWhileItRetries(t *testing.T) {
 }
 
 func TestADraftIsTestedAsItWouldBeSent(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do(`CREATE CAMPAIGN c FOR n < 2 WITH (channel = mail, split = (a = 50, b = 50), fields = (n + 1 AS more, count(purchase) AS orders),
 		fallback = sms, fallback_body = '{"to": {address}, "more": {more}, "of": {campaign}}')`)
@@ -264,6 +270,7 @@ func TestADraftIsTestedAsItWouldBeSent(t *testing.T) {
 }
 
 func TestPlanningGoesOnWithoutItsStatement(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("UPSERT CONTACT 'c0' SET wanted = 'soon'; CREATE CAMPAIGN c FOR n < 100 WITH (channel = mail, at = CAST(wanted AS TIMESTAMP))")
 	f.refuses("SEND CAMPAIGN c WITH (if_recipients = 100)", "not planned yet")

@@ -3,6 +3,8 @@ package scenario_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestMergeKeepsANo(t *testing.T) {
@@ -47,6 +49,7 @@ func TestMergeKeepsANo(t *testing.T) {
 }
 
 func TestMergedNoStopsAWaitingMail(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("CREATE CAMPAIGN c FOR n < 2 WITH (channel = mail, at = now() + 1d); SEND CAMPAIGN c; UPDATE contacts SET opt_in = FALSE WHERE n IN (0, 2)")
 	f.says("MERGE CONTACT 'c0' INTO 'c100'", "unsubscribed from 1 channel")

@@ -134,6 +134,7 @@ func (f *upgrading) outcomes(cases []upgradeCase) (during, after []string) {
 }
 
 func TestUpgradeFindsThePersonsOfRefusals(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const (
 		leaves  = "UNSUBSCRIBE CONTACT 'a' FROM mail;"
 		returns = "SUBSCRIBE CONTACT 'a' TO mail;"
@@ -209,6 +210,7 @@ func TestWritesMeanTheSameDuringAnUpgrade(t *testing.T) {
 }
 
 func TestMergeWaitsForTheUpgradeOfItsSourcesEvents(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newUpgrading(t, "15-refusals-special")
 	old, _ := f.basesAfter(0, "post unsubscribe a; move a new")
 	time.AfterFunc(200*time.Millisecond, f.begin(old))
@@ -220,6 +222,7 @@ func TestMergeWaitsForTheUpgradeOfItsSourcesEvents(t *testing.T) {
 
 // The first release of format 16 stored all rows of persons before those of addresses, and could be killed between them.
 func TestHalfConvertedRefusalsAreCompleted(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const history = "post unsubscribe a; move a b; UPSERT CONTACT 'd' SET email = 'c@x.example', ok = FALSE"
 	f := &upgrading{restoring: newRestoring(t)}
 	f.cfg.ManualFinalize = true // so the tables keep the form of format 16

@@ -3,6 +3,8 @@ package scenario_test
 import (
 	"strings"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestADecimalFindsItsFloat(t *testing.T) {
@@ -42,6 +44,7 @@ func TestADecimalFindsItsFloat(t *testing.T) {
 //   - segment: IN SEGMENT priced
 //   - boundary: price > 1.5 AND POPULATION(max, CASE WHEN price = 1.99 THEN 1 ELSE 0 END) = 1
 func TestTheUpgradeCorrectsSegmentsAndSendsNothing(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	for _, name := range []string{"condition", "segment", "boundary"} {
 		t.Run(name, func(t *testing.T) {

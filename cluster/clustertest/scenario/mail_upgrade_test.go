@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func (f *restoring) awaitDefinition(part string) {
@@ -26,6 +27,7 @@ func TestAnOlderFlowRecordsItsSteps(t *testing.T) {
 
 // The mail of the campaign c to a waits for a day.
 func TestAMergedRecipientOfAnOlderPlanKeepsItsKey(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f, notes := newUpgraded(t, "15-waiting-campaign")
 	waiting := notes["held"]
 	f.awaitDefinition("planned_for")

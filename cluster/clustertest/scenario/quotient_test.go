@@ -2,6 +2,8 @@ package scenario_test
 
 import (
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // The contact a has three events of part with n = 1. The trigger t is on adult, which is empty and one of:
@@ -10,6 +12,7 @@ import (
 //   - population: count(part) = 3 AND POPULATION(max, sum(part.n / 3)) = 1
 //   - overflow: count(part) / 1000000000000037 + 1 / 3000000000000091 + 1 / 1000000000000159 > 0 AND count(part) = 3
 func TestQuotientsChangeSegmentsSilentlyAtTheUpgrade(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	for _, name := range []string{"sum", "population", "overflow"} {
 		t.Run(name, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // reports compares some columns of a REPORT, by their places.
@@ -35,6 +36,7 @@ const (
 )
 
 func TestReportEqualsACountOfTheMails(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("TRACK purchase FOR 'c0' AT now() - 90d (amount = 1); ALTER EVENT purchase ID event_id; ALTER EVENT open ID event_id")
 	f.do("TRACK purchase FOR contacts WHERE n >= 100 ID 'before' (amount = 1000); CREATE WATERFALL stage AS buyer: DID purchase WITHIN 30d, dormant")
@@ -121,6 +123,7 @@ func TestReportCountsFromTheEndOfAPause(t *testing.T) {
 }
 
 func TestRecordedMailSaysWhatItWas(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("CREATE CAMPAIGN c FOR n = 0 WITH (channel = mail); SEND CAMPAIGN c")
 	f.becomes("done")
@@ -187,6 +190,7 @@ func TestRefusalBelongsToOneMail(t *testing.T) {
 }
 
 func TestARepeatedRefusalCountsFromItsFirstTime(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("CREATE CAMPAIGN c FOR n < 5 WITH (channel = mail); SEND CAMPAIGN c")
 	f.becomes("done")
@@ -200,6 +204,7 @@ func TestARepeatedRefusalCountsFromItsFirstTime(t *testing.T) {
 }
 
 func TestAnEmptyCampaignIsNoName(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("CREATE CAMPAIGN c FOR n < 5 WITH (channel = mail); SEND CAMPAIGN c")
 	f.becomes("done")
@@ -209,6 +214,7 @@ func TestAnEmptyCampaignIsNoName(t *testing.T) {
 }
 
 func TestReportSaysWhyItHasNoTotal(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("TRACK open FOR 'c0' AT now() - 365d (campaign = 'c'); CREATE CAMPAIGN c FOR n = 0 WITH (channel = mail); SEND CAMPAIGN c")
 	f.becomes("done")
@@ -222,6 +228,7 @@ func TestReportSaysWhyItHasNoTotal(t *testing.T) {
 }
 
 func TestSharedAddressHasOneMailAndAllItsRevenue(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newCampaigning(t)
 	f.do("UPSERT CONTACT 'c1' SET email = 'c0@example.com'; CREATE CAMPAIGN c FOR n < 2 WITH (channel = mail); SEND CAMPAIGN c")
 	f.becomes("done")

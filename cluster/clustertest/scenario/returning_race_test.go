@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // inRace runs a statement from several callers at once, each for some rounds, and returns the sorted rows of all answers. The statement
@@ -45,6 +47,7 @@ const countersSchema = `CREATE ATTRIBUTE n INT
 	INSERT INTO counter (name, n) VALUES ('c', 0)`
 
 func TestReturningShowsWhatItsStatementWrote(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	// Each number from 1 on must be returned once. # is the number of the call.
 	for statement, row := range map[string]string{

@@ -89,6 +89,7 @@ func TestBadReceiverCostsNoMember(t *testing.T) {
 }
 
 func TestBadReceiverThatIsGoneForAllPauses(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	newJudged(t, memberForm, 10, "", http.StatusGone).shows("paused | 0 | 3 |")
 }
 

@@ -189,6 +189,7 @@ func TestFailingValueSparesEventsOfTheSameInstant(t *testing.T) {
 }
 
 func TestParkedMailsFollowTheirEvents(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const contacts = 6 // some share the shard of the user
 	f := newMailing(t)
 	f.reject.Store(true)

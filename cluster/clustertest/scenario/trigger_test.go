@@ -19,6 +19,7 @@ import (
 	"github.com/musterdb/muster/cluster/webhook"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // triggered is a base on disk with the live segment adult, and a receiver on loopback that the node may post to.
@@ -206,6 +207,7 @@ func TestTriggerRefusals(t *testing.T) {
 }
 
 func TestErasureSparesOtherDeletedContacts(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newTriggered(t)
 	f.do("DROP BASE shop; CREATE BASE shop WITH (spread = 1); UPSERT CONTACT 'deleted-id' SET age = 20; UPSERT CONTACT 'o' SET age = 20")
 	f.do("CREATE LIVE SEGMENT adult AS age >= 18; CREATE TRIGGER t" + f.post + "; PAUSE TRIGGER t")

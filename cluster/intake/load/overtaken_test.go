@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func requestHas(r *http.Request, text string) bool {
@@ -80,6 +82,7 @@ func TestAMergeAtAnyStepOfACorrectionKeepsEachOrderOnce(t *testing.T) {
 }
 
 func TestAnOrderThatMovesToTheTargetOfAMergeIsStoredOnce(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	for _, identity := range []string{"WITH (key = (no))", "ID no"} {
 		for _, total := range []string{"10", "11"} {

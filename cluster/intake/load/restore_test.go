@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // cutInBlock runs a COPY of which only one sender's share of the first block arrives. The shop takes no later block.
@@ -46,6 +47,7 @@ func (s *shop) moveTo(other *shop, spread int) error {
 }
 
 func TestCutOffCopyGoesOnAfterARestore(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	const contacts = 200
 	// Each contact gets the code of the next, so a block that is half in has changed whom its rows name.
