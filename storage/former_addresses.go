@@ -3,7 +3,10 @@ package storage
 import (
 	"bytes"
 	"slices"
+	"strconv"
 	"strings"
+
+	"github.com/zeebo/xxh3"
 
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/column"
@@ -63,6 +66,12 @@ func sameAddress(a, b string) bool {
 	return strings.EqualFold(strings.Trim(a, valueBlanks), strings.Trim(b, valueBlanks))
 }
 
+// ClearedAddress returns what stays of an address when its attribute is set to null. It lets a repeated event be recognised after the
+// address has gone to another contact. The result is stored.
+func ClearedAddress(address string) string {
+	return change.ClearedPrefix + strconv.FormatUint(xxh3.HashString(strings.ToLower(strings.Trim(address, valueBlanks))), 16)
+}
+
 // addressAtStake is an address that a step may replace.
 type addressAtStake struct {
 	row uint32
@@ -107,7 +116,7 @@ func (st *upsertStep) addressesAtStake(s *Shard) (all []addressAtStake) {
 }
 
 // noteFormerAddresses remembers those of some addresses that their contacts do not have now. Whoever clears an address wants the contact
-// to have none, so that forgets the earlier ones too.
+// to have none, so only hashes stay of it and of the earlier ones.
 func (s *Shard) noteFormerAddresses(atStake []addressAtStake) {
 	var w writer
 	var buf column.TextBuffer
@@ -117,22 +126,27 @@ func (s *Shard) noteFormerAddresses(atStake []addressAtStake) {
 		if !exists || attr.Type.Kind != schema.KindText || sameAddress(present, a.Address) {
 			continue
 		}
-		before := s.FormerAddresses(a.Attr, a.row)
-		if present == "" && before == nil {
-			continue
+		all := withFormerAddress(s.FormerAddresses(a.Attr, a.row), a.FormerAddress, present)
+		if present == "" {
+			clearAddresses(all, a.Until)
 		}
 		if id := a.Attr | formerAddressesColumn; w.col == nil || w.col.id != id {
 			w.leave()
 			w = s.formerAddressesWriter(id)
 		}
 		c, at := w.at(a.row)
-		if present == "" {
-			c.SetNull(at)
-		} else {
-			c.SetText(at, change.EncodeFormerAddresses(withFormerAddress(before, a.FormerAddress, present)))
-		}
+		c.SetText(at, change.EncodeFormerAddresses(all))
 	}
 	w.leave()
+}
+
+// clearAddresses replaces addresses by their hashes at an instant in ms.
+func clearAddresses(all []change.FormerAddress, at int64) {
+	for i, a := range all {
+		if !a.IsCleared() {
+			all[i] = change.FormerAddress{Address: ClearedAddress(a.Address), Until: min(a.Until, at)}
+		}
+	}
 }
 
 func (s *Shard) formerAddressesWriter(id schema.AttrID) writer {

@@ -310,7 +310,7 @@ func (x *execution) valuesToSuppress(ctx context.Context, sch *schema.Schema, id
 			}
 			had[i] = append(had[i], texts...)
 			for _, former := range contact.FormerAddresses {
-				if former.Attr == a.ID {
+				if former.Attr == a.ID && !former.IsCleared() {
 					formerAddresses[i] = append(formerAddresses[i], finder.Folded(former.Address))
 				}
 			}

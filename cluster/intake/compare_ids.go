@@ -51,7 +51,7 @@ func (c *comparison) identities(ctx context.Context) (_ *diff.Answer, err error)
 	answer := &diff.Answer{}
 	if q.Kind == diff.AskHolders {
 		attr, _ := c.sch.Attr(q.By)
-		answer.FormerHolders, err = finder.FormerHolders(ctx, c.node, c.sch, attr, identity.ListOf(&list.IDs))
+		answer.FormerHolders, err = finder.PossibleOwners(ctx, c.node, c.sch, attr, identity.ListOf(&list.IDs))
 		return answer, err
 	}
 	since := q.Horizon

@@ -89,7 +89,7 @@ func (e *events) keepOwners(ctx context.Context, batch *tabular.Batch, mapped *i
 }
 
 // checkChangedHolders asks about the new rows that equal an event of another contact, if they have no id or key. It is for the moves
-// that leave no former address: of a value that is no address, of one that was cleared first, and those before data format 19.
+// that leave no former address: of a value that is no address, and those before data format 19.
 func (p *pass) checkChangedHolders(ctx context.Context) error {
 	if p.Stmt.By == nil || ast.Dotted(p.Stmt.By.Parts) == "id" || p.isIdentified() || p.stored.Empty() {
 		return nil

@@ -1,6 +1,7 @@
 package finder
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -8,17 +9,32 @@ import (
 	"github.com/musterdb/muster/cluster/marketing/identity"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/engine/ingest"
+	"github.com/musterdb/muster/storage"
 	"github.com/musterdb/muster/storage/schema"
 )
 
-// FormerHolders returns who has had each of some folded addresses in an attribute, before a merge or a correction. Those of an
-// address that somebody has now count only for [Repeats], since a present holder wins.
+// FormerHolders returns who has had each of some folded addresses in an attribute, before a merge or a correction. A present holder
+// wins over these.
 func FormerHolders(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.Attribute, addresses []string) (map[string][]ingest.FormerHolder, error) {
+	return holdersBefore(ctx, n, sch, attr, addresses, false)
+}
+
+// PossibleOwners is FormerHolders for [Repeats]. It adds those whose address was cleared: they get no new row, but still have their events.
+func PossibleOwners(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.Attribute, addresses []string) (map[string][]ingest.FormerHolder, error) {
+	return holdersBefore(ctx, n, sch, attr, addresses, true)
+}
+
+func holdersBefore(ctx context.Context, n *node.Node, sch *schema.Schema, attr schema.Attribute, addresses []string, withCleared bool) (map[string][]ingest.FormerHolder, error) {
 	addresses = slices.DeleteFunc(slices.Clone(addresses), func(address string) bool { return !IsAddress(address) })
 	if len(addresses) == 0 || attr.Type.Kind != schema.KindText || attr.ID == schema.AttrIDOf {
 		return nil, nil
 	}
-	found, err := n.FormerHolders(ctx, sch, attr.ID, slices.Compact(slices.Sorted(slices.Values(addresses))))
+	addresses = slices.Compact(slices.Sorted(slices.Values(addresses)))
+	sought := slices.Clip(addresses)
+	for i := 0; i < len(addresses) && withCleared; i++ {
+		sought = append(sought, storage.ClearedAddress(addresses[i]))
+	}
+	found, err := n.FormerHolders(ctx, sch, attr.ID, sought)
 	if err != nil || len(found) == 0 {
 		return nil, err
 	}
@@ -31,12 +47,16 @@ func FormerHolders(ctx context.Context, n *node.Node, sch *schema.Schema, attr s
 	if err != nil {
 		return nil, err
 	}
+	byHash := map[string]string{}
+	for i, hash := range sought[len(addresses):] {
+		byHash[hash] = addresses[i]
+	}
 	holders := map[string][]ingest.FormerHolder{}
 	for i, h := range found {
 		if current[i] != h.ID { // somebody else has that id now
 			h.MergedID = ""
 		}
-		address := Folded(h.Address)
+		address := cmp.Or(byHash[h.Address], Folded(h.Address))
 		holders[address] = append(holders[address], ingest.FormerHolder{ID: h.ID, Until: h.Until, MergedID: h.MergedID})
 	}
 	// The rows of an erased person who had the address too must not be stored with anybody else.

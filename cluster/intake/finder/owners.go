@@ -100,7 +100,7 @@ func KeepOwnersOfIDs(ctx context.Context, n *node.Node, sch *schema.Schema, attr
 			folded[row] = Folded(address)
 		}
 	}
-	holders, err := FormerHolders(ctx, n, sch, attr, folded)
+	holders, err := PossibleOwners(ctx, n, sch, attr, folded)
 	if err != nil || len(holders) == 0 {
 		return err
 	}

@@ -53,7 +53,9 @@ func (w *Writer) AddressesToForget(ctx context.Context, sch *schema.Schema, ids 
 		if err == nil && attr.Type == textType {
 			err = w.node.Scalars(ctx, sch, people, []schema.AttrID{storage.FormerAddressesColumn(attr.ID)}, func(i int, v []node.Scalar) {
 				for _, former := range change.DecodeFormerAddresses([]byte(v[0].S)) {
-					addresses.Keys[people[i]] = append(addresses.Keys[people[i]], identity.AddressOf(sch, finder.Folded(former.Address)))
+					if !former.IsCleared() {
+						addresses.Keys[people[i]] = append(addresses.Keys[people[i]], identity.AddressOf(sch, finder.Folded(former.Address)))
+					}
 				}
 			})
 		}

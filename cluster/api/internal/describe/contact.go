@@ -159,7 +159,7 @@ func formerAddressRows(c *eval.Contact, mask *policy.Mask) (rows [][]any) {
 		if a.Until != change.Forever {
 			until = arrow.Timestamp(a.Until)
 		}
-		if !mask.Attribute(a.Attr) {
+		if !mask.Attribute(a.Attr) && !a.IsCleared() {
 			rows = append(rows, []any{until, "id", "address", a.Address})
 		}
 	}
