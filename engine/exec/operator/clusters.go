@@ -89,22 +89,35 @@ func (c *clusters) build(held *holding, keys int) error {
 	}
 	starts, rows := c.starts, c.rows
 	clear(starts)
-	for _, key := range c.keyOf {
-		starts[key+2]++
-	}
+	countKeys(starts, c.keyOf)
 	starts[1] = 0
 	for i := 2; i < len(starts); i++ {
 		starts[i] += starts[i-1]
 	}
-	for row, key := range c.keyOf {
-		if key != notFound {
-			rows[starts[key+1]] = uint32(row)
-			starts[key+1]++
-		}
-	}
+	placeRows(rows, starts[1:], c.keyOf)
 	c.starts = starts[:keys+1]
 	c.rows = rows[:starts[keys]]
 	return nil
+}
+
+// These loops are not inlined, because within a large caller their variables would not stay in registers.
+
+//go:noinline
+func countKeys(counts []uint32, keyOf []int32) {
+	for _, key := range keyOf {
+		counts[key+2]++
+	}
+}
+
+//go:noinline
+func placeRows(rows, next []uint32, keyOf []int32) {
+	for row, key := range keyOf {
+		if key != notFound {
+			place := next[key]
+			next[key] = place + 1
+			rows[place] = uint32(row)
+		}
+	}
 }
 
 func (c *clusters) rowsOf(key int) []uint32 { return c.rows[c.starts[key]:c.starts[key+1]] }
