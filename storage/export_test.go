@@ -47,6 +47,7 @@ func splitAndJoined(t *testing.T, s *Shard) *Shard {
 }
 
 func TestExportEqualsTheModel(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	seed := testseed.Draw(t)
 	w, z := newWorld(t, seed, 500), newZoo(t, seed)
 	w.apply(w.track(5 * pieceRows))

@@ -119,6 +119,7 @@ func recordedChanges(s *storage.Shard, history *schema.EventType, row uint32) (a
 
 // The events are found before the commit, and must be what the commit then does.
 func TestHistoryHasExactlyTheChangesOfStoredValues(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const contacts, histories = 12, 5
 	random := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	s := shardWithHistories(t, histories, schema.KindText, schema.KindInt, schema.KindFloat, schema.KindSet, schema.KindBool, schema.KindInt)

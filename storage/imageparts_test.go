@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/storage/schema"
 	"github.com/musterdb/muster/storage/section"
 	"github.com/musterdb/muster/storage/slab"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // partChecks follows the states of a shard. StateHash is the oracle of PartHashes: each must change exactly when the other does.
@@ -51,6 +52,7 @@ func opens(n int, event func(i int) (contact int, ms, value int64)) *change.Trac
 }
 
 func TestPartsChangeByWhatWasWritten(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const contacts, events = 2 * schema.ChunkRows, 6 * schema.ChunkRows
 	s := New(slab.New(), testSchema())
 	defer s.Free()

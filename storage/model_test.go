@@ -390,6 +390,7 @@ func cloneModel(m map[string]*contact) map[string]*contact {
 
 // TestModel applies random changes and compares the shard, its pins and restored images with a map.
 func TestModel(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for _, ids := range []int{1, 20, 1200} {
 		t.Run(fmt.Sprint(ids), func(t *testing.T) {
 			w := newWorld(t, testseed.Draw(t), ids)

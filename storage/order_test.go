@@ -102,6 +102,7 @@ func imageBytes(t *testing.T, v *View) []byte {
 // TestOrderAgainstAModel sends messages late and twice, between statements and deletions, through their bytes in the log. A second
 // shard is read from its image now and then, and must stay the same.
 func TestOrderAgainstAModel(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	r := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	m := orderModel{map[string]map[schema.AttrID]schema.Value{}, map[string]map[schema.AttrID]int64{}, map[string][]uint64{}, map[string]int64{}}
 	s, twin := New(slab.New(), testSchema()), New(slab.New(), testSchema())

@@ -22,6 +22,7 @@ func sparseChunks(s *Shard) (n int) {
 
 // TestSparseModel is TestModel for changes of a few contacts among many that have no attributes.
 func TestSparseModel(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	w := newWorld(t, testseed.Draw(t), 1200)
 	w.apply(w.track(2000))
 	w.mostRows = 40

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/engine/tabular/rowtext"
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/manual"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // csvSink keeps an answer as CSV shows it.
@@ -58,6 +59,7 @@ func openSample(t *testing.T) *Session {
 
 // TestManual runs every example of query/manual, which the reference and the help show.
 func TestManual(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := openSample(t)
 	for _, section := range slices.Concat(manual.OperatorSections, manual.FunctionSections) {

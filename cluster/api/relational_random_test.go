@@ -532,6 +532,7 @@ func TestRandomSelectsTellNothingOfMaskedValues(t *testing.T) {
 
 // No group of these bases reaches the minimum, so the caller must not be able to tell any two apart.
 func TestRandomSelectsTellNothingBelowTheMinimum(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	r := rand.New(rand.NewPCG(testseed.Draw(t), 0))
 	var callers []*Session

@@ -133,6 +133,7 @@ func (w *twins) compare(r *rand.Rand) {
 // TestLeavesUnderLoad has writers, and a clock that moves, change what others ask again and again. Now and then all stop,
 // and a node that keeps nothing must give the same answers.
 func TestLeavesUnderLoad(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for _, leaves := range []int64{48 << 10, 16 << 20} {
 		t.Run(fmt.Sprint(leaves>>10, " KiB"), func(t *testing.T) {
 			t.Parallel()

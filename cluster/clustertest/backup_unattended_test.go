@@ -47,6 +47,7 @@ func (c *Cluster) erase(through int, id string, missesStore bool) {
 const erasureBytes = 3 * len(backup.Erasure{})
 
 func TestErasuresOutliveTheWriterOfBackups(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c, store := Start(t, Options{Nodes: 4}), filepath.Join(t.TempDir(), "store")

@@ -95,6 +95,7 @@ func startShop(t *testing.T, opt Options) *Cluster {
 
 // TestWritesCountOnce: a forwarded write takes effect once and gets its own answer, while leaders fail under it.
 func TestWritesCountOnce(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startShop(t, Options{Nodes: 3, OnDisk: true})

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/change"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // overtakenObserver calls overtake when a write has read its contacts, and has not changed them yet.
@@ -75,6 +76,7 @@ func TestAYesLiftsAWithdrawalThatItsNodeHasNotSeen(t *testing.T) {
 }
 
 func TestARepeatedYesLiftsAWithdrawalThatItsNodeHasNotSeen(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startWithConsents(t, true)

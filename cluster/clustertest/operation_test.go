@@ -132,6 +132,7 @@ func TestChangedRowsSayIfAGroupWasNotTold(t *testing.T) {
 
 // TestOperationEndsWithItsNode leaves a statement half done, as a crash does. Its transitions wait only while its node may still go on.
 func TestOperationEndsWithItsNode(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	for name, test := range map[string]struct {
 		nodes    int

@@ -12,6 +12,7 @@ import (
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // sharedFiles returns the paths of the shared parts of a node, grouped by the files that they name.
@@ -93,6 +94,7 @@ func membersOn(t *testing.T, s *api.Service) string {
 }
 
 func TestShardsShareTheTablesOfLiveSegments(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startWithLargeTables(t, Options{Nodes: 1, Alone: true})

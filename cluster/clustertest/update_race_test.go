@@ -10,11 +10,13 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // A statement that loses a race runs again for its stale rows. That round may read groups that the first has not, and whose newest writes
 // are later than its clock.
 func TestGuardedWritesThatLoseARaceGoOn(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		const contacts, versions, workers = 24, 3, 6

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // markerOf returns the path and the fields of the marker in a data folder.
@@ -28,6 +29,7 @@ func markerOf(t *testing.T, dir string) (path string, fields map[string]any) {
 
 // The members wait before they open a replica, so only their markers need to be old.
 func TestMembersBelowTheFloorWaitForAll(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const oldFormat = 17.0
 	var lobbies [3]node.Lobby
 	c := Start(t, Options{Nodes: 3, OnDisk: true, Configure: func(i int, cfg *node.Config) {
@@ -85,6 +87,7 @@ func TestMembersBelowTheFloorWaitForAll(t *testing.T) {
 }
 
 func TestAnOlderBackupIsMigratedInARestoredCluster(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		receiver := fixture.NewReceiver(t, func(http.ResponseWriter, *http.Request) {})

@@ -163,6 +163,7 @@ type matrix struct {
 }
 
 func TestMatrix(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Run("with login", func(t *testing.T) { checkMatrix(t, true) })
 	t.Run("without login", func(t *testing.T) { checkMatrix(t, false) })
 }

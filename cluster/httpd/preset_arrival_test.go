@@ -3,6 +3,8 @@ package httpd
 import (
 	"fmt"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const smsChannel = "CREATE CHANNEL sms ADDRESS phone CONSENT (TRUE)"
@@ -14,6 +16,7 @@ func (p *providers) choosesTexts(second, id int, phone, state string) {
 }
 
 func TestCustomersTopicsArriveInAnyOrder(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	const likeTheShops, national = "+1202555%04d", "(202) 555-%04d"
 	for _, options := range []string{"preset = shopify", "preset = shopify, unmatched = create"} {

@@ -189,6 +189,7 @@ func (m *providerModel) deliverFrom(p *providers, first int) {
 }
 
 func TestRandomHistoriesOfProviders(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	p := withProviders(t, shopByAddress, stripeByAddress)
 	m := &providerModel{Rand: rand.New(rand.NewPCG(testseed.Draw(t), 0))}
 	for i, name := range []string{"a", "b", "c", "d"} {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestSuppressionSparesWhoHasTheValue(t *testing.T) {
@@ -61,6 +63,7 @@ func TestRepeatedMessagesOfTheErasedReachNoDisk(t *testing.T) {
 }
 
 func TestRestoreKnowsErasedMessagesWithoutATime(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	d, key := openSources(t, t.TempDir(), "TRACKING")
 	untimed := identify(ann, "1", `"opt_in":true`)
 	d.track(key, untimed)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/intake/source"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // ago returns the member of a message that was made some time ago.
@@ -256,6 +257,7 @@ func TestRequestsToSourcesWaitForMemory(t *testing.T) {
 }
 
 func TestSuppressionLastsUntilItIsLifted(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	dir := t.TempDir()
 	d, key := openSources(t, dir, "TRACKING")
 	const erased, address = "erased-user-4711", "erased-4712@example.com"

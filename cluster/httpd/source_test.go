@@ -27,6 +27,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest/stories"
 	"github.com/musterdb/muster/cluster/intake/source"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // sourceFrontend serves a node whose clock can be put forward, and whose sources are tended only when a test asks.
@@ -550,6 +551,7 @@ func TestVisitorsExpire(t *testing.T) {
 }
 
 func TestSourcesInErasureAndBackups(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	dir := t.TempDir()
 	d, key := openSources(t, dir, "TRACKING")
 	const erased, secret = "erased-user-4711", "secret-value-4712"
@@ -580,6 +582,7 @@ func TestSourcesInErasureAndBackups(t *testing.T) {
 
 // TestRestoreErasesAliasesThatWereGone: an erasure finds no alias that has ceased to name its contact, but an older backup has it.
 func TestRestoreErasesAliasesThatWereGone(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const erased = "erased-user-4711"
 	logIn := func(user string) string { return `{"type":"identify","userId":"` + user + `","anonymousId":"phone"}` }
 	for name, c := range map[string]struct {

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const killEnv = "MUSTER_REPLICA_KILL_DIR"
@@ -47,6 +49,7 @@ func TestKillChild(t *testing.T) {
 // TestKill kills a writing process with SIGKILL at random moments: everything
 // acknowledged is there, in order, and at most what was in flight beyond it.
 func TestKill(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	rounds := 6
 	if v := os.Getenv("MUSTER_KILL_ROUNDS"); v != "" {

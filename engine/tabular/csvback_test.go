@@ -25,6 +25,7 @@ import (
 // TestWrittenTextsComeBack writes random texts in every format and with every option, and reads them again: what is understood of
 // other programs' files must not change a file of our own.
 func TestWrittenTextsComeBack(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	seed := testseed.Draw(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	titled, asked := 0, 0

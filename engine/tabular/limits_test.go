@@ -14,6 +14,7 @@ import (
 
 // TestMemoryPerByteOfText: no line makes a reader allocate much more than a line of letters does.
 func TestMemoryPerByteOfText(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const size, mostPerByte = 4 << 20, 16
 	fill := func(part string) string { return strings.Repeat(part, size/len(part)) }
 	for _, c := range []struct {

@@ -89,6 +89,7 @@ func TestParquetAgainstLibrary(t *testing.T) {
 
 // TestParquetDictionaries: a dictionary of texts is kept or dropped as the values demand, and the library reads each kind of chunk.
 func TestParquetDictionaries(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	r := rand.New(rand.NewSource(int64(testseed.Draw(t))))
 	const null, kept, dropped = "null", "[PLAIN RLE_DICTIONARY]", "[PLAIN]"
 	for _, c := range []struct {

@@ -5,10 +5,12 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/api"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestFunnelsAndAffinities asks each node of a cluster what one node answers.
 func TestFunnelsAndAffinities(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	p := startPair(t)
 	ask := func(text string, leastRows int) {

@@ -11,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/clustertest"
 	"github.com/musterdb/muster/cluster/clustertest/fixture"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // freeze has all vanish that a node sends or is sent. Its connections stay open.
@@ -25,6 +26,7 @@ func freeze(c *clustertest.Cluster, frozen int) {
 
 // The writers never pause, so the node freezes with some of their writes committed and not yet answered.
 func TestFrozenNodeHoldsRequestsOnlyUntilTheElection(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	const silence, elections = 15 * time.Second, 6 * time.Second
 	for _, frozen := range []int{0, 1} { // the first node reads from the leaders, the others from their own replicas

@@ -14,6 +14,7 @@ import (
 
 // The index by which shards are left out follows every kind of write, and tells no spellings apart that = does.
 func TestContactsByAddressEqualAMap(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	r := rand.New(rand.NewPCG(testseed.Draw(t), 1))
 	c := clustertest.Start(t, clustertest.Options{Nodes: 1, Alone: true})

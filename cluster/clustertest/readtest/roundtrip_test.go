@@ -15,6 +15,7 @@ import (
 	"github.com/musterdb/muster/cluster/node"
 	"github.com/musterdb/muster/cluster/protocol/consistency"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // roundTrips returns how many round trips a request makes in a row. In virtual time nothing else takes any time, so the number is
@@ -50,6 +51,7 @@ func startShop(t *testing.T, configure func(int, *node.Config)) *clustertest.Clu
 }
 
 func TestAStatementConfirmsInOneRoundTrip(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startShop(t, nil)
@@ -201,6 +203,7 @@ func TestABarrierIsConfirmedAgain(t *testing.T) {
 
 // Writers raise numbers through all nodes. No read may show less than was acknowledged, or than another read had shown, before it began.
 func TestReadsAreLinearizableBesidePartitions(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	fixture.InVirtualTime(t, func(t *testing.T) {
 		c := startShop(t, nil)

@@ -53,6 +53,7 @@ func expandPortable(rng *rand.Rand, form string, depth int) string {
 
 // TestPostgreSQLConditionsAreSaved tolerates no refusal. It compares the value of each contact, which may be null.
 func TestPostgreSQLConditionsAreSaved(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := &saver{pair: startAlone(t), t: t, rng: rand.New(rand.NewPCG(testseed.Draw(t), 0))}
 	must := func(dialect ast.Dialect, text string) string {

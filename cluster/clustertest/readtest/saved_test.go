@@ -22,6 +22,7 @@ import (
 // TestCountedConditionsAreSaved stores each random condition that COUNT accepts, and expects the same count of what was stored. It
 // does so again with constants as texts and parameters. MUSTER_SEED is the first seed, and MUSTER_BASES the number of bases.
 func TestCountedConditionsAreSaved(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	seed, bases := testseed.Draw(t), uint64(2)
 	if given, err := strconv.ParseUint(os.Getenv("MUSTER_BASES"), 10, 64); err == nil {

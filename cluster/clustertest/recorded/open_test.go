@@ -51,6 +51,7 @@ func TestRecordedDataOpens(t *testing.T) {
 }
 
 func TestRecordedClusterOpens(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	eachRecording(t, "cluster", newestFormat(t), func(t *testing.T, o *opened) {
 		var folders []string
 		for _, m := range o.Members {

@@ -240,6 +240,7 @@ func TestNobodyStandsInAfterAWithdrawalOrASuppression(t *testing.T) {
 
 // The report of shared addresses must equal a count by address, whichever of their contacts react.
 func TestAReportCountsEachAddressOnce(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const targeted, targetedBought, heldOut, heldOutBought = 12, 13, 14, 15
 	f := newSharing(t)
 	f.do("ALTER EVENT open ID event_id; ALTER EVENT purchase ID event_id")

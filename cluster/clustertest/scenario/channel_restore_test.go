@@ -5,10 +5,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // TestSkippedMailsAreThoseOfTheLostServer compares a restored server with the one that has really sent the mails.
 func TestSkippedMailsAreThoseOfTheLostServer(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for _, on := range []string{"EVENT open", "SEGMENT opened ENTERED"} {
 		t.Run(on, func(t *testing.T) {
 			f := newCampaigning(t)

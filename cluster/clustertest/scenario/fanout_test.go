@@ -5,9 +5,11 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/replica"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestTableOfALiveSegmentLeavesTheDiskItsReserve(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	f := newChanneled(t)
 	const reserve = 1 << 30
 	var spare atomic.Uint64

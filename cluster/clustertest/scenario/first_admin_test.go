@@ -8,6 +8,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/api"
 	"github.com/musterdb/muster/cluster/auth"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // offerAdminToken does what a start with --admin-token-file does, and checks whether the token then logs in.
@@ -61,6 +62,7 @@ func TestDroppedTokenOfTheFileStaysDropped(t *testing.T) {
 // Each server has gone through a history of TestDroppedTokenOfTheFileStaysDropped under data format 17. All but created
 // were also restored under it.
 func TestDroppedTokenOfTheFileStaysDroppedAfterAnUpgrade(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for _, history := range []string{"dropped", "created", "successor-dropped"} {
 		t.Run(history, func(t *testing.T) {
 			f, notes := newUpgraded(t, "17-admin-"+history+"-after-the-backup")

@@ -11,6 +11,7 @@ import (
 
 // A large write looks at its new contacts in another way than a small one, so one base gets each write with padding.
 func TestPaddingAWriteChangesNoConsent(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const (
 		steps     = 120
 		padding   = 40

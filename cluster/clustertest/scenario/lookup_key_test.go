@@ -157,6 +157,7 @@ func TestLookupKeyTakesTheTypeOfItsFirstProperty(t *testing.T) {
 
 // The look-up product has fourKeys and no declared type of its key. The INT of buy points to it, and the live segment waiting reads it.
 func TestLookupKeyKeepsTheTypeOfItsRelease(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for format, want := range map[int]string{13: asTexts, 14: asIntegers, 15: asIntegers} {
 		t.Run(fmt.Sprint("format ", format), func(t *testing.T) {
 			f, notes := newUpgraded(t, fmt.Sprint(format, "-lookup-key"))

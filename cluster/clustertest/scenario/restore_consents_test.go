@@ -61,6 +61,7 @@ func TestRollbackKeepsAWithdrawalFromBeforeTheUpgrade(t *testing.T) {
 }
 
 func TestRollbackKeepsNoesOutsideOfAttributes(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for _, c := range []struct{ consent, no string }{
 		{"last(answer).given", "TRACK answer FOR 'b' (given = FALSE)"},
 		{"DID answer AND NOT DID open", "TRACK open FOR 'b'"},

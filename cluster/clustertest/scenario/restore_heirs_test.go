@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // heirCase has the statements of a history, and the contacts that the backup "merged" must have after it. Each # stands for a prefix
@@ -63,6 +64,7 @@ func checkHeirs(t *testing.T, rollsBack bool, cases []heirCase) {
 }
 
 func TestRestoreErasesTheTargetOfAnUndoneMerge(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	const mergeAgain = "MERGE CONTACT '#a' INTO '#y'; "
 	checkHeirs(t, true, []heirCase{
 		{"plain", "", mergeA, eraseA, "m y"},

@@ -225,6 +225,7 @@ func TestErasuresHoldThroughOnlineRestores(t *testing.T) {
 }
 
 func TestCopyOfADroppedBaseLeavesItsBackupsAlone(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for _, order := range []string{"drop copy discard undo", "drop copy undo discard", "copy drop discard undo", "drop undo copy discard"} {
 		t.Run(order, func(t *testing.T) {
 			f := newRestoring(t)

@@ -62,6 +62,7 @@ func TestBadMemberDoesNotStopTheOthers(t *testing.T) {
 }
 
 func TestBadMemberDoesNotStopItsBatch(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for _, options := range []string{"batch = 100", "after = 0s", "body = '[{contact}, ...]'"} {
 		t.Run(options, func(t *testing.T) {
 			f := newJudged(t, options, 10, "member3", http.StatusInternalServerError)
@@ -74,6 +75,7 @@ func TestBadMemberDoesNotStopItsBatch(t *testing.T) {
 }
 
 func TestBadReceiverCostsNoMember(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for options, status := range map[string]int{
 		"body = '[{contact}, ...]'": http.StatusBadRequest, "after = 0s": http.StatusUnprocessableEntity, memberForm: http.StatusInternalServerError,
 	} {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func newFlowing(t *testing.T) *mailing {
@@ -86,6 +88,7 @@ func TestFlowHoldsOutOnceForAllSteps(t *testing.T) {
 }
 
 func TestFlowOnASegmentGoesOnAtTheTargetOfAMerge(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	for name, c := range map[string]struct{ before, options, between, want string }{
 		"enters":           {"COUNT", "", "COUNT", "b1 b2 b3"},
 		"enters once":      {"COUNT", ", once = TRUE", "COUNT", "b1 b2 b3"},

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // These tests take statements from what a load prints, run them, and compare the base with later files.
@@ -176,6 +177,7 @@ func (j *scheduledJob) expect(s *shop, want map[string]map[string]string) {
 }
 
 func TestAdvisedJobStoresLaterFiles(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	const header = "key,zip,amount,ok,note "
 	const first = header + "k1,10115,20,true, k2,80331,5,true,"

@@ -26,6 +26,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/match"
 	"github.com/musterdb/muster/engine/tabular"
 	"github.com/musterdb/muster/storage/change"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 const (
@@ -556,6 +557,7 @@ const (
 
 // TestFailedComparisonStoresNoHeldRow loses the answer to a question that is asked while the file is still read.
 func TestFailedComparisonStoresNoHeldRow(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := newShop(t)
 	var columns, cells strings.Builder // so many that a question has room for one block

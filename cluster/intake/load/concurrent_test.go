@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // The retry runs from start to end ahead of one request of the first load.
@@ -72,6 +74,7 @@ func TestACorrectionIsComparedAgainIfItsAnswerIsLost(t *testing.T) {
 }
 
 func TestManyCorrectionsAtOnceAllSucceed(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := newShop(t, "CREATE EVENT bill (no INT, total INT) WITH (rows = 'corrected', key = (no))")
 	var loads sync.WaitGroup

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 func TestPathsHaveColumns(t *testing.T) {
@@ -103,6 +105,7 @@ func TestFolderNameBringsNobodyBack(t *testing.T) {
 
 // A folder grows in each order of its partitions. After every load, the events are its rows.
 func TestGrowingFolderKeepsEachPartition(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := newShop(t)
 	for i, options := range []string{"triggers", "rows = 'overlap'", "rows = 'repeat'", "rows = 'corrected'", replacesAll, "rows = 'overlap', " + replacesAll} {

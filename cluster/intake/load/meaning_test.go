@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/cluster/intake/diff"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // The answers to the question what a property means.
@@ -73,6 +74,7 @@ func eachTagging(t *testing.T, test func(s *shop, load func(tag string, from, to
 }
 
 func TestLoadAsksAndTakesASource(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	eachTagging(t, func(s *shop, load func(string, int, int) string) {
 		s.says(load("shipped", 0, 8))
 		s.declares(load("ordered", 0, 10), asSource)
@@ -82,6 +84,7 @@ func TestLoadAsksAndTakesASource(t *testing.T) {
 }
 
 func TestLoadAsksAndTakesALabel(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	eachTagging(t, func(s *shop, load func(string, int, int) string) {
 		s.says(load("run1", 0, 8))
 		s.declares(load("run2", 0, 10), asLabel)
@@ -91,6 +94,7 @@ func TestLoadAsksAndTakesALabel(t *testing.T) {
 }
 
 func TestDatesDeclareNothing(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	eachTagging(t, func(s *shop, load func(string, int, int) string) {
 		s.says(load("ordered-2026-01-05", 0, 10))
 		s.declares(load("paid-2026-01-05", 0, 8), asSource)
@@ -229,6 +233,7 @@ func TestFoldersOfAnyTypeAreSources(t *testing.T) {
 }
 
 func TestOneLoadOfSeveralSources(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := newShop(t)
 	for _, options := range comparingOptions {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/musterdb/muster/query/ast"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // newWinback is a shop with a trigger on the contacts whose last purchase is old.
@@ -82,6 +83,7 @@ func TestCopyGoesOnInTheSameOperation(t *testing.T) {
 }
 
 func TestDryRunCountsWhatTheCopyGives(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	s := newShop(t, "UPSERT CONTACT 'a' SET ltv = 1, email = 'a@x'", "UPSERT CONTACT 'b' SET ltv = 5", "CREATE LOOKUP product (kind TEXT) KEY sku",
 		"TRACK sale FOR 'c' (sku = 'x')", "CREATE OBJECT pet ()", "CREATE EVENT buy ()",

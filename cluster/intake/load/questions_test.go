@@ -16,6 +16,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/schema"
+	"github.com/musterdb/muster/storage/testseed"
 )
 
 // rowsOf writes so many lines.
@@ -35,6 +36,7 @@ func stamp(at time.Time) string { return at.Format("2006-01-02 15:04:05.000") }
 // TestWhatAFileIs loads some files without saying what they are. The last one gets a question, unless
 // the case has no answer, and leaves so many events.
 func TestWhatAFileIs(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	f := fmt.Sprintf
 	numberedAt := func(n int, at func(i int) time.Time) string {
@@ -129,6 +131,7 @@ func TestWhatAFileIs(t *testing.T) {
 }
 
 func TestEachAnswerDoesWhatItSays(t *testing.T) {
+	testseed.SkipIfQuick(t)
 	t.Parallel()
 	const head = "contact,time,no,amount\n"
 	const refund, moved = "a,2026-01-01 10:00,1,-10.5\nc,2026-01-09 10:00,3,0\n", "a,2026-01-01 12:00,1,10\nb,2026-01-02 12:00,2,20\n"
