@@ -60,7 +60,7 @@ var waysBack = map[string]func(f *restoring, id string){
 		f.resume(f.restore(node.OnlineRestore{Backup: id}))
 	},
 	"copy": func(f *restoring, id string) {
-		f.pass(time.Second) // a copy counts as behind its original if an upgrade is still converting that one's choices
+		f.awaitUpgrade("shop") // a copy counts as behind its original while an upgrade converts that one's choices
 		done := f.restore(node.OnlineRestore{Backup: id, As: "beside"})
 		f.do("RENAME BASE shop TO original; RENAME BASE beside TO shop")
 		f.resume(done)
