@@ -147,10 +147,12 @@ func partialError(err error, done uint64, what, how, advice string) error {
 	return &copied
 }
 
-// The advice for statements that can be repeated without harm, and for those that may compute a value from a stored one.
+// The advice for statements that can be repeated without harm, for those that may compute a value from a stored one, and for deletions
+// whose condition reads other rows.
 const (
 	repeatableAdvice = "what is done stays; the same statement does the rest"
 	updateAdvice     = repeatableAdvice + ", but an assignment such as n = n + 1 would count twice for those that are done"
+	otherRowsAdvice  = repeatableAdvice + ", but its condition reads other rows, so SELECT first what it matches now"
 )
 
 // adviceAfter returns the advice for a statement whose rows are "deleted" or "updated".
@@ -203,17 +205,17 @@ func (x *execution) constants(sch *schema.Schema, sets []write.Assignment) ([]co
 // deleteEvents runs DELETE FROM an event type.
 func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) error {
 	var total uint64
+	what := "event"
 	backOff := newBackOff()
 	for {
 		sch, err := x.schema()
-		if err != nil {
-			return err
+		var q *plan.Query
+		if err == nil {
+			q, err = x.boundDeletion(stmt, sch, x.bindOptions(sch))
 		}
-		q, err := x.boundDeletion(stmt, sch, x.bindOptions(sch))
 		if err != nil {
-			return err
+			return partialError(err, total, what, "deleted", repeatableAdvice)
 		}
-		what := "event"
 		if ev, ok := sch.EventByID(q.From); ok {
 			what = phrase.EventKind(ev)
 		}
@@ -221,16 +223,25 @@ func (x *execution) deleteEvents(ctx context.Context, stmt *ast.DeleteEvents) er
 		total += done.Removed
 		x.written.Add(&done.Result)
 		x.status.rowsChanged.Add(int64(done.Removed))
-		if err != nil {
+		mayDeleteMore := total > 0 && readsOtherRows(stmt.Where, sch)
+		if err != nil && mayDeleteMore {
+			return partialError(err, total, what, "deleted", otherRowsAdvice)
+		}
+		if err != nil && !x.lostToSchemaChange(ctx, err) {
 			return partialError(err, total, what, "deleted", repeatableAdvice)
 		}
 		x.change.message = phrase.Counted(total, what) + " deleted"
-		if done.Missing == 0 {
+		if err == nil && done.Missing == 0 {
 			return nil
 		}
 		// Events and objects are deleted by their content, which an update or a change of type alters. A shard may know of that change
-		// before this node does. The keys of those that were missed do not come back, so all are evaluated again.
-		if total > 0 && readsOtherRows(stmt.Where, sch) && !x.schemaChanged(sch) {
+		// before this node does. The keys of those that were missed do not come back, so all are evaluated again, if that is safe.
+		if mayDeleteMore {
+			x.node.TrySyncCatalog(ctx)
+			if x.schemaChanged(sch) {
+				changed := diag.New(diag.Conflict, diag.Span{}, "the schema changed meanwhile, and %s may be left", phrase.Counted(done.Missing, what))
+				return partialError(changed, total, what, "deleted", otherRowsAdvice)
+			}
 			x.change.message += fmt.Sprintf("; %d changed or gone meanwhile", done.Missing)
 			return nil
 		}
