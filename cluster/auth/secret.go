@@ -8,11 +8,12 @@ import (
 	"crypto/subtle"
 	"encoding/base64"
 	"encoding/binary"
-	"regexp"
 	"strings"
 	"time"
 
 	"golang.org/x/crypto/argon2"
+
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // The prefixes tell a secret's kind, also to tools that look for leaked ones.
@@ -21,13 +22,13 @@ const (
 	ticketPrefix = "mstk_"
 )
 
-var tokenForm = regexp.MustCompile(`^` + tokenPrefix + `[A-Za-z0-9]{32,128}$`)
+var tokenForm = pattern.Lazy(`^` + tokenPrefix + `[A-Za-z0-9]{32,128}$`)
 
 // NewToken returns a secret of 256 random bits.
 func NewToken() string { return tokenPrefix + rand.Text() + rand.Text() }
 
 // IsToken says whether a text has the form of a token.
-func IsToken(text string) bool { return tokenForm.MatchString(text) }
+func IsToken(text string) bool { return tokenForm().MatchString(text) }
 
 // HashToken returns what is stored of a token. A random secret needs neither salt nor a slow hash.
 func HashToken(token string) []byte {

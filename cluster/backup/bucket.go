@@ -10,12 +10,13 @@ import (
 	"io/fs"
 	"net/url"
 	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // bucket keeps objects below a prefix of an S3 bucket.
@@ -42,14 +43,14 @@ func (b *bucket) useRegion(region string) error {
 	return err
 }
 
-var regionName = regexp.MustCompile(`^[a-z0-9-]{1,63}$`)
+var regionName = pattern.Lazy(`^[a-z0-9-]{1,63}$`)
 
 // try is pace.try, and follows a refusal that names another region. The library does that only if it was given none.
 func (b *bucket) try(ctx context.Context, what string, request func(ctx context.Context, allow func(bytes int)) error) error {
 	used := b.regional.Load().region
 	err := b.pace.try(ctx, what, request)
 	named := minio.ToErrorResponse(err).Region
-	if used == "" || named == used || !regionName.MatchString(named) {
+	if used == "" || named == used || !regionName().MatchString(named) {
 		return err
 	}
 	if err := b.useRegion(named); err != nil {

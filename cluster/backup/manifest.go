@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/musterdb/muster/cluster/internal/branch"
+	"github.com/musterdb/muster/query/pattern"
 )
 
 const manifestPrefix = "backups/"
@@ -68,12 +69,12 @@ func (m *Manifest) Database() string { return cmp.Or(m.Name, string(m.Salt)) }
 // Names from a manifest become parts of paths.
 var (
 	plainName = regexp.MustCompile(`^[0-9A-Za-z][0-9A-Za-z.-]*$`)
-	sumText   = regexp.MustCompile(`^[0-9a-f]{64}$`)
+	sumText   = pattern.Lazy(`^[0-9a-f]{64}$`)
 )
 
 func (f StoredFile) malformed() bool {
 	return !plainName.MatchString(f.Group) || f.Feed != "" && !plainName.MatchString(f.Feed) ||
-		slices.ContainsFunc(f.Blobs, func(sum string) bool { return !sumText.MatchString(sum) })
+		slices.ContainsFunc(f.Blobs, func(sum string) bool { return !sumText().MatchString(sum) })
 }
 
 // IDs returns the ids of the backups, the oldest first.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"log/slog"
 	"net/http"
-	"regexp"
 	"time"
 
 	"github.com/musterdb/muster/cluster/api"
@@ -12,6 +11,7 @@ import (
 	"github.com/musterdb/muster/cluster/internal/telemetry"
 	"github.com/musterdb/muster/cluster/internal/usererror"
 	"github.com/musterdb/muster/query/complete"
+	"github.com/musterdb/muster/query/pattern"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -41,7 +41,7 @@ func newRequestLog(cfg Config) requestLog {
 // from says who sent a request.
 func from(r *http.Request) []any {
 	said := []any{"client", r.RemoteAddr, "agent", cut(r.UserAgent())}
-	if trace := traceParent.FindStringSubmatch(r.Header.Get("Traceparent")); trace != nil {
+	if trace := traceParent().FindStringSubmatch(r.Header.Get("Traceparent")); trace != nil {
 		said = append(said, "trace_id", trace[1])
 	}
 	return said
@@ -51,7 +51,7 @@ func from(r *http.Request) []any {
 func cut(text string) string { return text[:min(len(text), 200)] }
 
 // traceParent is the header of W3C Trace Context.
-var traceParent = regexp.MustCompile(`^[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-`)
+var traceParent = pattern.Lazy(`^[0-9a-f]{2}-([0-9a-f]{32})-[0-9a-f]{16}-`)
 
 // noteLogged keeps observed from logging the failure of a request once more.
 func noteLogged(r *http.Request) {

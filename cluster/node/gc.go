@@ -25,13 +25,7 @@ const maxBallast = 128 << 20
 // Allocating the ballast starts a collection, which would take a quarter of a short command. So it waits for the first one that the
 // program needs itself.
 func TuneCollector() {
-	const firstHeapPercent = 1600 // of the runtime's least heap, 4 MiB, or of what is live
-	postponed.Do(func() {
-		if os.Getenv("GOGC") == "" {
-			debug.SetGCPercent(firstHeapPercent)
-			runtime.AddCleanup(new([]byte), TuneCollectorWithin, 0)
-		}
-	})
+	postponed.Do(func() { runtime.AddCleanup(new([]byte), TuneCollectorWithin, 0) })
 }
 
 var postponed sync.Once

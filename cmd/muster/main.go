@@ -17,6 +17,7 @@ import (
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/cluster/node"
+	_ "github.com/musterdb/muster/cmd/internal/firstheap" // short commands need no collection
 	"github.com/musterdb/muster/cmd/internal/render"
 	"github.com/musterdb/muster/cmd/internal/session"
 )
@@ -77,8 +78,7 @@ func run(ctx context.Context, args []string, io streams) int {
 	if args[0] == "--version" {
 		args = append([]string{"version"}, args[1:]...)
 	}
-	// This comes first, because reading the command line would cause several collections. serve needs its limit of memory for it.
-	if args[0] != "serve" {
+	if args[0] != "serve" { // it tunes the collector for its limit of memory
 		node.TuneCollector()
 	}
 	code := runCommand(ctx, args, io)

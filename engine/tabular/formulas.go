@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"fmt"
 	"io"
-	"regexp"
 
+	"github.com/musterdb/muster/query/pattern"
 	"github.com/musterdb/muster/query/phrase"
 )
 
@@ -21,7 +21,7 @@ const markInQuotes = "'\u2060"
 
 // callsSomething matches a function with its parenthesis, a command of DDE, and a reference to another file. After a handle and a space,
 // the parenthesis must begin with a text or a cell. So it does not match +1 (555) 123-4567 or @bob (work).
-var callsSomething = regexp.MustCompile(`[\pL_][\pL\d_.]*(\(|\s+\(\s*("|\$?[A-Za-z]{1,3}\$?\d+\s*[:,;)]))|[-+*/&=^(]\pL[\pL\d_.]*\s+\(|(?s:\|.*!)|'(#\$|!)|\]\w*!`)
+var callsSomething = pattern.Lazy(`[\pL_][\pL\d_.]*(\(|\s+\(\s*("|\$?[A-Za-z]{1,3}\$?\d+\s*[:,;)]))|[-+*/&=^(]\pL[\pL\d_.]*\s+\(|(?s:\|.*!)|'(#\$|!)|\]\w*!`)
 
 // isFormula says whether a spreadsheet would run a text.
 func isFormula(text []byte) bool {
@@ -33,7 +33,7 @@ func isFormula(text []byte) bool {
 	case '=':
 		return true
 	case '+', '-', '@':
-		return bytes.ContainsAny(text, "(!#") && callsSomething.Match(text)
+		return bytes.ContainsAny(text, "(!#") && callsSomething().Match(text)
 	}
 	return false
 }

@@ -3,8 +3,9 @@ package calendar
 import (
 	"fmt"
 	"math/big"
-	"regexp"
 	"strings"
+
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // Interval is PostgreSQL's: months and days of the calendar, and a fixed time. Each part has a sign of its own.
@@ -49,9 +50,9 @@ func IsIntervalUnit(word string) bool {
 }
 
 var (
-	intervalAmount = regexp.MustCompile(`^([+-]?) ?(\d{1,18}(?:\.\d+)?) *([a-z]+),? *`)
-	intervalClock  = regexp.MustCompile(`(^| )([+-]?)(\d{1,9}):([0-5]\d)(?::([0-5]\d(?:\.\d+)?))?$`)
-	isoInterval    = regexp.MustCompile(strings.ReplaceAll(`^P(?:#Y)?(?:#M)?(?:#W)?(?:#D)?(?:T(?:#H)?(?:#M)?(?:#S)?)?$`, "#", `(-?\d{1,18}(?:\.\d+)?)`))
+	intervalAmount = pattern.Lazy(`^([+-]?) ?(\d{1,18}(?:\.\d+)?) *([a-z]+),? *`)
+	intervalClock  = pattern.Lazy(`(^| )([+-]?)(\d{1,9}):([0-5]\d)(?::([0-5]\d(?:\.\d+)?))?$`)
+	isoInterval    = pattern.Lazy(strings.ReplaceAll(`^P(?:#Y)?(?:#M)?(?:#W)?(?:#D)?(?:T(?:#H)?(?:#M)?(?:#S)?)?$`, "#", `(-?\d{1,18}(?:\.\d+)?)`))
 )
 
 // ParseInterval reads a text such as '1 month -2 days 03:00', '1.5 hours ago' or 'P1DT2H'. A fraction of a day becomes a fixed time.
@@ -63,10 +64,10 @@ func ParseInterval(text string) (_ Interval, rounded, ok bool) {
 		return Interval{}, false, false
 	}
 	rest, ago := strings.CutSuffix(strings.ToLower(isoInWords(strings.TrimSpace(text))), " ago")
-	rest = intervalClock.ReplaceAllString(rest, "${1}${2}${3}h ${2}${4}m ${2}0${5}s")
+	rest = intervalClock().ReplaceAllString(rest, "${1}${2}${3}h ${2}${4}m ${2}0${5}s")
 	var sum intervalSum
 	for ok = rest != ""; ok && rest != ""; {
-		match := intervalAmount.FindStringSubmatch(rest)
+		match := intervalAmount().FindStringSubmatch(rest)
 		ok = match != nil && IsIntervalUnit(match[3])
 		if ok {
 			sum.add(match[1]+match[2], intervalUnits[match[3]])
@@ -85,7 +86,7 @@ func ParseInterval(text string) (_ Interval, rounded, ok bool) {
 
 // isoInWords returns P1DT2H as 1 day 2 hour, and any other text as it is.
 func isoInWords(text string) string {
-	parts := isoInterval.FindStringSubmatch(text)
+	parts := isoInterval().FindStringSubmatch(text)
 	if parts == nil {
 		return text
 	}

@@ -1,19 +1,19 @@
 package complete
 
 import (
-	"regexp"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // prefixedSecret matches a trigger's secret, a token, a source's key or a ticket wherever it stands: in a comment, or behind a quote that is not closed.
-var prefixedSecret = regexp.MustCompile(`(whsec_)[A-Za-z0-9+/=]+|(ms[tk]_)[A-Za-z0-9]{16,}|(mstk_)[\w-]{16,}`)
+var prefixedSecret = pattern.Lazy(`(whsec_)[A-Za-z0-9+/=]+|(ms[tk]_)[A-Za-z0-9]{16,}|(mstk_)[\w-]{16,}`)
 
 // wellFormedHeaders matches what follows the name of a trigger's option headers.
-var wellFormedHeaders = regexp.MustCompile(`^\s*=\s*\((?:\s*'[^']*'\s*=\s*(?:'(?:[^']|'')*'|\$\w+)\s*,?)+\)\s*[,)]`)
+var wellFormedHeaders = pattern.Lazy(`^\s*=\s*\((?:\s*'[^']*'\s*=\s*(?:'(?:[^']|'')*'|\$\w+)\s*,?)+\)\s*[,)]`)
 
 // WithoutSecrets returns statements as they may be shown to others or written to a file. The texts of CREATE and ALTER TRIGGER, which are
 // its URL, its secret and its headers, become '…', also in the wrong quotes or place, and so do those of CREATE SOURCE and passwords. The statements may be cut off or have mistakes.
@@ -39,9 +39,9 @@ func WithoutSecrets(text string) string {
 		case trigger && (word == "POST" || word == "PRODUCE" || word == "SECRET"):
 			hide = true
 		case !creates && !hide:
-		case (word == "HEADERS" || word == "HEADER") && !wellFormedHeaders.MatchString(text[w.End:]):
+		case (word == "HEADERS" || word == "HEADER") && !wellFormedHeaders().MatchString(text[w.End:]):
 			// Nobody knows where a value with a mistake ends.
-			return prefixedSecret.ReplaceAllString(b.String()+text[copied:w.End], "${1}${2}${3}…") + " '…'"
+			return prefixedSecret().ReplaceAllString(b.String()+text[copied:w.End], "${1}${2}${3}…") + " '…'"
 		case w.Kind == lex.Text, w.Kind == lex.Quoted && (previous == "POST" || previous == "=" || strings.Contains(word, "/")):
 			b.WriteString(text[copied:max(copied, w.Start)] + "'…'")
 			copied = w.End
@@ -52,13 +52,13 @@ func WithoutSecrets(text string) string {
 		}
 		previous = word
 	}
-	return prefixedSecret.ReplaceAllString(b.String()+text[copied:], "${1}${2}${3}…")
+	return prefixedSecret().ReplaceAllString(b.String()+text[copied:], "${1}${2}${3}…")
 }
 
 // The beginning of a statement that may have a password, also with a typing mistake, and what follows it in one that is well formed.
 var (
-	userStatement = regexp.MustCompile(`(?i)\b(?:(?:create|alter)\s+(?:or\s+replace\s+)?(?:user|role)\s+(?:\w+|"[^"]*")?(?:\s+password\b)?|(password|identified\s+by)\s*(?:['"‘“]|/\*|--))`)
-	afterUser     = regexp.MustCompile(`(?i)^\s*(?:('(?:[^']|'')*')|\$\w+)?(?:\s+roles\s[\w\s,*"]+?)?(?:\s*with\s*\((?:\s*(?:expires|minimum|rate|memory|time)\s*=\s*'?\w+'?\s*,?)+\))?\s*(?:;|$)`)
+	userStatement = pattern.Lazy(`(?i)\b(?:(?:create|alter)\s+(?:or\s+replace\s+)?(?:user|role)\s+(?:\w+|"[^"]*")?(?:\s+password\b)?|(password|identified\s+by)\s*(?:['"‘“]|/\*|--))`)
+	afterUser     = pattern.Lazy(`(?i)^\s*(?:('(?:[^']|'')*')|\$\w+)?(?:\s+roles\s[\w\s,*"]+?)?(?:\s*with\s*\((?:\s*(?:expires|minimum|rate|memory|time)\s*=\s*'?\w+'?\s*,?)+\))?\s*(?:;|$)`)
 )
 
 // withoutPasswords hides the password of CREATE USER and ALTER USER. Where such a statement has a mistake, nobody knows where the
@@ -66,7 +66,7 @@ var (
 func withoutPasswords(text string) string {
 	var b strings.Builder
 	words, copied := lex.Tolerant(text), 0
-	for _, head := range userStatement.FindAllStringSubmatchIndex(text, -1) {
+	for _, head := range userStatement().FindAllStringSubmatchIndex(text, -1) {
 		for len(words) > 1 && words[0].End <= head[0] {
 			words = words[1:]
 		}
@@ -77,7 +77,7 @@ func withoutPasswords(text string) string {
 		if head[2] >= 0 {
 			end = head[3]
 		}
-		switch rest := afterUser.FindStringSubmatchIndex(text[end:]); {
+		switch rest := afterUser().FindStringSubmatchIndex(text[end:]); {
 		case rest == nil:
 			return b.String() + text[copied:end] + " '…'"
 		case rest[2] >= 0:

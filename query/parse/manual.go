@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // Shape is a statement's form as hints show it.
@@ -28,7 +30,7 @@ func Shapes() []Shape {
 }
 
 // unlisted matches what the productions have beside the language as it is taught.
-var unlisted = regexp.MustCompile(strings.Join([]string{
+var unlisted = pattern.Lazy(strings.Join([]string{
 	` \| \w+Mistake`, ` restHook`, // hooks that only serve messages
 	`\(\?= (?:[^()]|\([^()]*\))*\) `, // look-aheads
 	` fetchHook\?`, ` namedWindowsHook\?`,
@@ -44,7 +46,7 @@ var (
 // EBNF returns the grammar of statements, from which the manual and completion follow. What hooks read by hand is named
 // after the hook, such as condHook.
 func EBNF() string {
-	text := unlisted.ReplaceAllString(newParser[grammar]().String(), "")
+	text := unlisted().ReplaceAllString(newParser[grammar]().String(), "")
 	text = strings.Replace(text, `("FROM" fromHook)?`, `"FROM" fromHook`, 1) // only beside other SELECTs may one be without it
 	return doubled.ReplaceAllString(loneWord.ReplaceAllString(text, "$1"), "$1")
 }

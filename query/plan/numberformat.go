@@ -1,8 +1,9 @@
 package plan
 
 import (
-	"regexp"
 	"strings"
+
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // NumberFormat is a format of PostgreSQL's to_char for numbers, such as FM999,990.00.
@@ -13,11 +14,11 @@ type NumberFormat struct {
 	Whole, Fraction string
 }
 
-var numberFormat = regexp.MustCompile(`^(FM)?(\$?)([09][09,G]{0,39})(?:[.D]([09]{1,18}))?(%?)$`)
+var numberFormat = pattern.Lazy(`^(FM)?(\$?)([09][09,G]{0,39})(?:[.D]([09]{1,18}))?(%?)$`)
 
 // ParseNumberFormat reads a format. ok is false if it has other patterns than FM, 9, 0, a point or D, a comma or G, $ and %.
 func ParseNumberFormat(text string) (f NumberFormat, ok bool) {
-	parts := numberFormat.FindStringSubmatch(strings.ToUpper(text))
+	parts := numberFormat().FindStringSubmatch(strings.ToUpper(text))
 	if parts == nil {
 		return f, false
 	}

@@ -2,21 +2,21 @@ package placement
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/musterdb/muster/query/diag"
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // MaxNodes bounds a cluster. Every node asks every other one for its state, and follows the catalog's log.
 const MaxNodes = 64
 
-var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
+var validName = pattern.Lazy(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
 // CheckName refuses a name that a node cannot have. The empty one lets the cluster choose.
 func CheckName(name string) error {
-	if name != "" && !validName.MatchString(name) {
+	if name != "" && !validName().MatchString(name) {
 		return invalid("%q cannot be the name of a node", name).WithHint("use up to 63 letters, digits, dots, - and _")
 	}
 	return nil

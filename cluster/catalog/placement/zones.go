@@ -6,7 +6,7 @@ import "slices"
 
 // CheckZone refuses a name that a zone cannot have. The empty one is no zone.
 func CheckZone(zone string) error {
-	if zone != "" && !validName.MatchString(zone) {
+	if zone != "" && !validName().MatchString(zone) {
 		return invalid("%q cannot be the name of a zone", zone).WithHint("use up to 63 letters, digits, dots, - and _")
 	}
 	return nil

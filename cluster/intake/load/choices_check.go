@@ -10,22 +10,23 @@ import (
 
 	"github.com/musterdb/muster/cluster/client"
 	"github.com/musterdb/muster/query/bind"
+	"github.com/musterdb/muster/query/pattern"
 	"github.com/musterdb/muster/query/print"
 	"github.com/musterdb/muster/storage/schema"
 )
 
 // addressForm is how the addresses of a channel are written.
 type addressForm struct {
-	pattern   *regexp.Regexp
+	pattern   func() *regexp.Regexp
 	rejection string
 }
 
 var (
-	emailForm = &addressForm{regexp.MustCompile(`^[^@\pZ\pC<>()\[\],;:"]+@[\pL\pM\pN._-]*[\pL\pM\pN]$`), "the value is not one email address and nothing else"}
-	phoneForm = &addressForm{regexp.MustCompile(`^\(?\+?[ ()./-]*(\d[ ()./-]*){1,19}$`), "the value is not one phone number and nothing else"}
-	anyForm   = &addressForm{pattern: regexp.MustCompile(``)} // as of the tokens of devices
+	emailForm = &addressForm{pattern.Lazy(`^[^@\pZ\pC<>()\[\],;:"]+@[\pL\pM\pN._-]*[\pL\pM\pN]$`), "the value is not one email address and nothing else"}
+	phoneForm = &addressForm{pattern.Lazy(`^\(?\+?[ ()./-]*(\d[ ()./-]*){1,19}$`), "the value is not one phone number and nothing else"}
+	anyForm   = &addressForm{pattern: pattern.Lazy(``)} // as of the tokens of devices
 
-	containsEmail = regexp.MustCompile(`\w@[\w-]+\.\pL`)
+	containsEmail = pattern.Lazy(`\w@[\w-]+\.\pL`)
 )
 
 // addressCheck finds values that are not valid addresses for a channel. Channels declare no format, so it uses the format of the
@@ -47,7 +48,7 @@ func (a *addressCheck) rejections(ctx context.Context, rows []choiceRow) (map[in
 	}
 	var malformed []int
 	for i, row := range rows {
-		if row.address != "" && !a.form.pattern.MatchString(row.address) {
+		if row.address != "" && !a.form.pattern().MatchString(row.address) {
 			malformed = append(malformed, i)
 		}
 	}
@@ -106,9 +107,9 @@ func formOf(sample []string) *addressForm {
 		return 2*len(others) < len(sample)
 	}
 	switch {
-	case mostMatch(containsEmail), mostMatch(emailForm.pattern):
+	case mostMatch(containsEmail()), mostMatch(emailForm.pattern()):
 		return emailForm
-	case mostMatch(phoneForm.pattern):
+	case mostMatch(phoneForm.pattern()):
 		return phoneForm
 	}
 	return anyForm

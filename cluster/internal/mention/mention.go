@@ -2,10 +2,10 @@
 package mention
 
 import (
-	"regexp"
 	"strings"
 
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // Placeholder takes the place of a value.
@@ -27,7 +27,7 @@ func Of(texts []string) Values {
 func normal(text string) string { return strings.ToLower(strings.TrimSpace(text)) }
 
 // mailAddress matches an address within a longer text, such as a pattern of LIKE or "Ann <ann@example.com>".
-var mailAddress = regexp.MustCompile(`[\pL\pN_.+-]+@[\pL\pN.-]*[\pL\pN]`)
+var mailAddress = pattern.Lazy(`[\pL\pN_.+-]+@[\pL\pN.-]*[\pL\pN]`)
 
 // Without returns a text with Placeholder for the values in it, and whether there were any. A value counts if it is the whole text. A
 // mail address also counts as a part of it.
@@ -38,7 +38,7 @@ func (v Values) Without(text string) (_ string, found bool) {
 	if !strings.Contains(text, "@") {
 		return text, false
 	}
-	text = mailAddress.ReplaceAllStringFunc(text, func(address string) string {
+	text = mailAddress().ReplaceAllStringFunc(text, func(address string) string {
 		if !v[normal(address)] {
 			return address
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/musterdb/muster/query/ast"
 	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/query/lex"
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // Words is a message and its hint without code.
@@ -59,7 +60,7 @@ const quoted = `"(?:[^"\\]|\\.)*"|\B'(?:[^']|'')*'`
 
 var (
 	quotedText = regexp.MustCompile(quoted)
-	word       = regexp.MustCompile(quoted + `|DECIMAL\(\d+\)|[\pL\pN_]+`)
+	word       = pattern.Lazy(quoted + `|DECIMAL\(\d+\)|[\pL\pN_]+`)
 	syntax     = regexp.MustCompile(`\w = |\w=|(^|\s)--\w|[a-z]\(|/v1/|\bmuster [a-z]|\boptions? [a-z]`)
 	ending     = regexp.MustCompile(`: |, | \(`)
 )
@@ -103,12 +104,12 @@ func withoutCodeAtEnd(clause string) string {
 // HasCode says whether a text has a keyword, an option or other syntax outside of quotes. The name of a type is no code.
 func HasCode(text string) bool {
 	isCode := func(w string) bool { return isOption(w) || isKeyword(w) && termOf(w) == "" }
-	return syntax.MatchString(typeWithScale.ReplaceAllString(masked(text), "")) || slices.ContainsFunc(word.FindAllString(text, -1), isCode)
+	return syntax.MatchString(typeWithScale.ReplaceAllString(masked(text), "")) || slices.ContainsFunc(word().FindAllString(text, -1), isCode)
 }
 
 // inWords writes the types, keywords and options of a clause as ordinary words.
 func inWords(clause string) string {
-	return word.ReplaceAllStringFunc(articles.Replace(clause), func(w string) string {
+	return word().ReplaceAllStringFunc(articles.Replace(clause), func(w string) string {
 		switch {
 		case termOf(w) != "":
 			return termOf(w)

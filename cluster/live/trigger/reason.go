@@ -7,19 +7,19 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/musterdb/muster/cluster/catalog"
 	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // shortestPersonalValue keeps a short id or field from being cut out of the words of an answer.
 const shortestPersonalValue = 4
 
-var mailAddress = regexp.MustCompile(`[\pL\pN._%+-]+@[\pL\pN.-]*[\pL\pN]`)
+var mailAddress = pattern.Lazy(`[\pL\pN._%+-]+@[\pL\pN.-]*[\pL\pN]`)
 
 // explainedError is a failure with the reason that the receiver's answer gives. Its text lacks that, since it goes into logs.
 type explainedError struct {
@@ -50,7 +50,7 @@ func (m *message) explain(failure error, t *catalog.Trigger) error {
 		return failure
 	}
 	reason := webhook.Redact(sentencesOf(answer.Body), t.URL, t.Headers)
-	reason = mailAddress.ReplaceAllString(reason, "…")
+	reason = mailAddress().ReplaceAllString(reason, "…")
 	for _, tr := range m.transitions {
 		var sent any
 		dec := json.NewDecoder(bytes.NewReader(tr.Fields))

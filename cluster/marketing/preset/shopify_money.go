@@ -2,16 +2,17 @@ package preset
 
 import (
 	"math/big"
-	"regexp"
 	"strings"
+
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // plainNumber has no exponent, with which a few bytes could stand for millions of digits.
-var plainNumber = regexp.MustCompile(`^-?\d{1,20}(\.\d{1,20})?$`)
+var plainNumber = pattern.Lazy(`^-?\d{1,20}(\.\d{1,20})?$`)
 
 // number returns the exact value of an amount or a quantity, or nil.
 func (v value) number() *big.Rat {
-	if !plainNumber.MatchString(v.text()) {
+	if !plainNumber().MatchString(v.text()) {
 		return nil
 	}
 	n, _ := new(big.Rat).SetString(v.text())

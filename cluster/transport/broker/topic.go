@@ -21,6 +21,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/musterdb/muster/cluster/webhook"
+	"github.com/musterdb/muster/query/pattern"
 )
 
 // Scheme begins the URL of a topic.
@@ -32,7 +33,7 @@ const (
 )
 
 var (
-	topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
+	topicName = pattern.Lazy(`^[a-zA-Z0-9._-]{1,249}$`)
 	hostName  = regexp.MustCompile(`^[a-zA-Z0-9._:-]+$`)
 )
 
@@ -73,7 +74,7 @@ func parseURL(url string) (*Topic, error) {
 		return nil, errors.New("this is not a URL such as kafka://broker:9092/orders")
 	case strings.Contains(rest, "@"):
 		return nil, errors.New("the URL of a topic has no login; that is given by the options sasl, user and password")
-	case !topicName.MatchString(name):
+	case !topicName().MatchString(name):
 		return nil, errors.New("the name of a topic has up to 249 letters, digits, points, hyphens and underscores")
 	}
 	t := &Topic{Name: name, seeds: strings.Split(hosts, ",")}

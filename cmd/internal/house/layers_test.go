@@ -110,7 +110,7 @@ var layers = []layer{
 		{"query/print", "query/formula"},
 		{"query/lex", "query/plan", "query/calendar", "query/tree"},
 		{"query/ast"},
-		{"query/diag", "query/fastpath", "query/chars"},
+		{"query/diag", "query/fastpath", "query/chars", "query/pattern"},
 	}},
 	{"Storage", "columns and events in memory", []floor{
 		{"storage"},

@@ -1,12 +1,12 @@
 package requestform
 
-import "regexp"
+import "github.com/musterdb/muster/query/pattern"
 
-var placeholderText = regexp.MustCompile(`^\{\s*([\pL_][\pL\pN_.]*)(!?)\s*\}`)
+var placeholderText = pattern.Lazy(`^\{\s*([\pL_][\pL\pN_.]*)(!?)\s*\}`)
 
 // placeholder reads the {name} or {name!} with which a text begins. The length is 0 if it begins otherwise.
 func placeholder(text string) (u use, length int) {
-	parts := placeholderText.FindStringSubmatch(text)
+	parts := placeholderText().FindStringSubmatch(text)
 	if parts == nil {
 		return u, 0
 	}
