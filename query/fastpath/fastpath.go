@@ -56,6 +56,7 @@ const (
 	Repeats          Path = "repeats"            // distinct counts, extremes and modes take a run of equal events once
 	RangeJoin        Path = "range join"         // a join searches its bounds instead of testing each pair
 	TopRanks         Path = "top ranks"          // a window sorts only the rows whose rank may pass the filter above it
+	ArrivalOrder     Path = "arrival order"      // a window neither clusters nor sorts the partitions whose rows arrive in order
 	Selection        Path = "selection"          // the shards count the values of percentile_cont and percentile_disc, instead of sorting them
 	UnsortedGroups   Path = "unsorted groups"    // groups are not sorted if nobody sees their order
 	DistinctKeys     Path = "distinct keys"      // the shards group the keys of IN and EXISTS
@@ -68,7 +69,7 @@ var All = []Path{
 	Vectors, StoredComparison, AggregateComparison, SumComparison, CommonSubexpressions, SharedProgram, NodeCodes, ResultCache,
 	WindowPruning, KeyRange, AntiJoin, ForwardMatcher, LastNBitmask, DirectPer, FunnelByBlocks,
 	DenseGroups, Lanes, FilteredCount, GroupsPerContact, GroupsByChunk, TopGroups, LocalDistinct, TopRows, DirectIndex, RangeJoin, Reduction,
-	Repeats, TopRanks, Selection, DistinctKeys, IDOrder, UnsortedGroups,
+	Repeats, TopRanks, Selection, DistinctKeys, IDOrder, UnsortedGroups, ArrivalOrder,
 }
 
 // pathSwitch is the state of one path during a call of Without.

@@ -1,6 +1,7 @@
 package pgd
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/musterdb/muster/query/ast"
@@ -41,6 +42,28 @@ func TestManyRowsOfAContactInEveryWay(t *testing.T) {
 	for _, path := range []fastpath.Path{fastpath.TopRanks, fastpath.DistinctKeys, fastpath.RangeJoin} {
 		if w.switched[path] == 0 {
 			t.Errorf("no statement took the fast path %q", path)
+		}
+	}
+}
+
+// The keys of the orders rise with the times of the rows: all strictly, with ties in some partitions, and with falls in some.
+func TestWindowsOverArrivalOrderInEveryWay(t *testing.T) {
+	w, _ := startShops(t, newTally(), recordedSeed, recordedZone)
+	w.everywhere("INSERT INTO visit (contact, time, n, pages, page) SELECT concat('d', i % 50), TIMESTAMP '2025-01-01' + i * 2h, 1000 + i, " +
+		"CASE WHEN i % 7 > 0 THEN i % 17 END, concat('s', i % 31) FROM generate_series(1, 400) g(i)")
+	const tying = "CASE WHEN n % 37 = 0 THEN n - 50 ELSE n END"
+	for _, order := range []string{"time", "time DESC", tying, tying + " DESC NULLS LAST", tying + ", n DESC", "CASE WHEN n % 37 = 0 THEN 0 ELSE n END"} {
+		for _, functions := range []string{
+			"row_number() OVER w, lag(page) OVER w, lead(pages, 1, -1) OVER w, sum(pages) OVER (w ROWS UNBOUNDED PRECEDING)",
+			"rank() OVER w, dense_rank() OVER w",
+			"count(*) OVER w, count(pages) OVER w, avg(pages) OVER w",
+		} {
+			text := fmt.Sprintf("SELECT n, %s FROM visit WHERE n > 1000 WINDOW w AS (PARTITION BY contact ORDER BY %s)", functions, order)
+			before := w.switched[fastpath.ArrivalOrder]
+			got := w.check(queryCase{text: text, dialect: ast.PostgreSQL, unordered: true})
+			if len(got.rows) != 400 || w.switched[fastpath.ArrivalOrder] == before {
+				t.Errorf("%s has %d rows, or did not take the fast path", text, len(got.rows))
+			}
 		}
 	}
 }

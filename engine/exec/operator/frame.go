@@ -108,7 +108,7 @@ func (f *windowFunction) fitsWords() bool {
 	return !f.picksRows() || f.X.Type() == f.T && (f.Else == nil || f.Else.Type() == f.T)
 }
 
-// begin makes room for the results of all rows.
+// begin makes room for the results of all rows. Called again for the same rows, it keeps them.
 func (f *windowFunction) begin() error {
 	held, rows := f.w.held, f.w.rows.rows
 	f.isBoxed = !f.fitsWords()
@@ -121,7 +121,7 @@ func (f *windowFunction) begin() error {
 	return resizeRecycling(held, &f.counts, rows)
 }
 
-// compute sets the results of all rows, whose partitions the ordering has just sorted.
+// compute sets the results of the rows of some partitions, which the ordering has just sorted.
 func (f *windowFunction) compute(partitions *clusters) error {
 	f.isInOrder = partitions.isInOrder
 	if err := f.begin(); err != nil || !f.isBoxed && f.computeRunning(partitions) {

@@ -24,9 +24,14 @@ func (f *windowFunction) computeRunning(partitions *clusters) bool {
 	case plan.OverShift:
 		shiftRows(f.picked, partitions, f.N)
 	default:
-		return f.key < 0 && f.Preceding == plan.Unbounded && f.Anchor == 0 && f.hasPlainWords() && f.accumulate(rows)
+		return f.isRunning() && f.accumulate(rows)
 	}
 	return true
+}
+
+// isRunning says whether all frames of the function begin with their partition, and can be accumulated in a word.
+func (f *windowFunction) isRunning() bool {
+	return f.key < 0 && f.Preceding == plan.Unbounded && f.Anchor == 0 && f.hasPlainWords()
 }
 
 // hasPlainWords is false if the function adds or compares its values, and their words do not do for that.

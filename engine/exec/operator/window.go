@@ -30,6 +30,10 @@ type window struct {
 	clusters  clusters
 	order     *ordering
 	functions []*windowFunction
+
+	// These are by key, and serve computeByArrival.
+	states     []int64
+	disordered []uint64
 }
 
 // window compiles a Window. topRanks is 0, or the result of topRanksOf.
@@ -60,6 +64,7 @@ func (e *execution) window(op *relational.Window, wanted []relational.ColumnID, 
 	w.rows = e.newStore(typesOf(exprs))
 	for _, window := range w.windows {
 		window.clusters.recycleAtClose(e)
+		recycleAtClose(e, &window.states)
 		window.firstTerm = len(exprs)
 		exprs = append(exprs, window.over.Partition...)
 	}
@@ -108,11 +113,14 @@ func (w *windower) compute(window *window) (err error) {
 		}
 		return err
 	}
+	if isComplete, err := w.computeByArrival(window); isComplete || err != nil {
+		return err
+	}
 	if err := window.clusters.build(w.held, window.keys.len); err != nil {
 		return err
 	}
 	partitions := &window.clusters
-	if err := window.order.sort(w.rows, partitions, w.rows.rows); err != nil {
+	if err := window.order.sort(w.rows, partitions, len(partitions.rows)); err != nil {
 		return err
 	}
 	for _, f := range window.functions {
@@ -132,6 +140,7 @@ func (w *windower) restart() {
 		window.clusters.reset()
 		if !keeps {
 			window.clusters = clusters{}
+			window.states, window.disordered = nil, nil
 		}
 	}
 	for _, f := range w.functions {
