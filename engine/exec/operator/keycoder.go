@@ -7,6 +7,7 @@ import (
 	"github.com/musterdb/muster/engine/exec/vector"
 	"github.com/musterdb/muster/engine/scalar/exact"
 	"github.com/musterdb/muster/query/plan"
+	"github.com/musterdb/muster/storage/kernel"
 	"github.com/musterdb/muster/storage/schema"
 )
 
@@ -22,6 +23,7 @@ type keyCoder struct {
 	len     int
 	// mayHaveNulls is false only if no key has a null.
 	mayHaveNulls bool
+	wereManyNew  bool // in the last batch, so that a search for the keys of the next would spare little
 
 	table  hashtable.Table[int64]
 	failed error // of the table, which is of no use then until reset
@@ -79,8 +81,14 @@ func (t *keyCoder) reset() {
 
 // number returns the number of each row's key until the next call, and lists the rows whose keys are new.
 func (t *keyCoder) number(keys batch) (numbers []int32, newRows []uint32, err error) {
-	if v := t.codesOf(keys); v != nil && !t.table.MostlyNew() && t.findCodes(v) {
-		return t.numbers, nil, nil
+	rows := allRows[:keys.rows]
+	if v := t.codesOf(keys); v != nil && !t.wereManyNew {
+		if t.findCodes(v) {
+			return t.numbers, nil, nil
+		}
+		missing := t.e.foundBits(t.numbers)
+		kernel.NotOf(missing, missing, keys.rows)
+		rows = kernel.AppendRowsFrom(t.e.rowList(keys.rows), missing, 0)
 	}
 	if err := t.readWords(keys, true); err != nil {
 		return nil, nil, err
@@ -93,7 +101,8 @@ func (t *keyCoder) number(keys batch) (numbers []int32, newRows []uint32, err er
 		return numbers, newRows, nil
 	}
 	newRows = t.e.rowList(keys.rows)
-	t.failed = t.table.Intern(t.held.memory(), numbers, t.words, allRows[:keys.rows], &newRows)
+	t.failed = t.table.Intern(t.held.memory(), numbers, t.words, rows, &newRows)
+	t.wereManyNew = 8*len(newRows) > keys.rows
 	t.len = t.table.Len()
 	return numbers, newRows, t.failed
 }

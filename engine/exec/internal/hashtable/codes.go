@@ -18,9 +18,6 @@ func (t *Table[T]) FindsCodes(base, lo, hi int64) bool {
 	return f.first <= base && base <= min(lo, f.last()) && lo <= hi && uint64(hi-base) <= math.MaxInt32
 }
 
-// MostlyNew reports whether the last batch of Intern had many new keys, so that the next one is unlikely to have none.
-func (t *Table[T]) MostlyNew() bool { return t.mostlyNew }
-
 // FindCodes is Find of the keys base + codes[row]. It reports whether the table has them all.
 func FindCodes[T Value, C kernel.Integer](t *Table[T], ordinals []int32, codes []C, base int64) bool {
 	// A larger key reads the last cell, which is that of the values outside the range, and so is empty.
