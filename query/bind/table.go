@@ -14,6 +14,11 @@ import (
 // Rows binds a query for the rows of a table that satisfy a condition. It selects the contact's id, or for events and
 // objects their contact and time.
 func Rows(table string, where ast.Expr, sch *schema.Schema, opt Options) (*plan.Query, error) {
+	return RowsAs(table, nil, where, sch, opt)
+}
+
+// RowsAs is Rows for a flattened condition, in which an alias may have remained: where a filter on other events names the row.
+func RowsAs(table string, as *ast.Ident, where ast.Expr, sch *schema.Schema, opt Options) (*plan.Query, error) {
 	count, err := views.Expand(&ast.Count{Where: where}, sch, opt.Dialect)
 	if err != nil {
 		return nil, err
@@ -33,6 +38,11 @@ func Rows(table string, where ast.Expr, sch *schema.Schema, opt Options) (*plan.
 	if err := b.from(q, ast.Ident{Name: table}); err != nil {
 		return nil, err
 	}
+	if as != nil && isQualifiedBy(where, as.Name) {
+		if err := b.nameRow(as); err != nil {
+			return nil, err
+		}
+	}
 	if err := b.asOfAndWhere(q, where, nil); err != nil {
 		return nil, err
 	}
@@ -40,6 +50,15 @@ func Rows(table string, where ast.Expr, sch *schema.Schema, opt Options) (*plan.
 	q.Visible = len(q.Items)
 	q.Relatives = b.rels.list
 	return q, checkPlanSize(q.Size(maxNodes), diag.Span{})
+}
+
+func isQualifiedBy(x ast.Expr, alias string) (found bool) {
+	ast.Walk(x, func(x ast.Expr) bool {
+		n, isName := x.(*ast.Name)
+		found = found || isName && len(n.Parts) > 1 && n.Parts[0].Name == alias
+		return !found
+	})
+	return found
 }
 
 // identify adds the columns that identify a row.

@@ -267,7 +267,7 @@ func DeleteEvents(s *ast.DeleteEvents, sch *schema.Schema, opt bind.Options) (*p
 	if err != nil {
 		return nil, err
 	}
-	q, err := bind.Rows(n.Name, flat.(*ast.DeleteEvents).Where, sch, opt)
+	q, err := bind.RowsAs(n.Name, s.As, flat.(*ast.DeleteEvents).Where, sch, opt)
 	if err != nil {
 		return nil, err
 	}

@@ -76,6 +76,8 @@ var writeTemplates = map[string][]string{
 	"condition": {
 		"@.$ = <id>", "@.$ IN (<id>, <id>, <id>)", "@.N / 2 = <digit>", "@.n > <digit> AND @.$ < 'c' OR @.$ = <id>", "NOT (@.n <> <digit>)", "@.n IS NULL AND @.$ LIKE 'c1_'",
 		`@.$ IN (SELECT u.id FROM contacts u WHERE u.email NOT LIKE 'test\_%' AND u."optIn")`, "@.$ IN (SELECT u.id FROM contacts u WHERE u.optIn AND u.score >= 0.7)",
+		"EXISTS (SELECT 1 FROM email u WHERE u.contact = @.$ AND u.n > @.n)", `@.n = (SELECT min(u.n) FROM "Order" u WHERE u.contact = @.$)`,
+		"@.$ < 'c3' AND NOT EXISTS (SELECT 1 FROM pet u WHERE u.contact = @.$ AND u.n < @.n)",
 	},
 	"joined": {
 		"(VALUES ('c<digit>', <digit>), ('C<digit>', NULL)) AS j (k, n) WHERE j.k = @.$",
