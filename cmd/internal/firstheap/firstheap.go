@@ -1,7 +1,7 @@
-// Package firstheap postpones the first garbage collection of a program that imports it, unless GOGC is set. The initializers of other
+// Package firstheap postpones the first garbage collection of a program that imports it, unless GOGC is set. The initialisers of other
 // packages would otherwise cause two, which take a tenth of a short command.
 //
-// It must import nothing but the standard library, so that it is initialized before most of them.
+// It must import nothing but the standard library, so that it is initialised before most of them.
 package firstheap
 
 import (
