@@ -136,7 +136,11 @@ func partialError(err error, done uint64, what, how, advice string) error {
 		are = "is"
 	}
 	copied.Msg += fmt.Sprintf("; %s %s %s", phrase.Counted(done, what), are, how)
-	// Clients repeat a request that says "try again", and would apply the finished part twice.
+	// Clients repeat a request that says "try again", and would apply the finished part twice. So do those of PostgreSQL after a
+	// conflict, whose SQLSTATE says that a transaction was rolled back.
+	if copied.Code == diag.Conflict && advice != repeatableAdvice {
+		copied.Code, copied.Reason = diag.Unavailable, diag.OutcomeUnknown
+	}
 	if copied.Hint == "" || copied.SaysTryAgain() || copied.Reason == diag.OutcomeUnknown {
 		return copied.AfterChanges(advice)
 	}
@@ -152,7 +156,7 @@ func partialError(err error, done uint64, what, how, advice string) error {
 const (
 	repeatableAdvice = "what is done stays; the same statement does the rest"
 	updateAdvice     = repeatableAdvice + ", but an assignment such as n = n + 1 would count twice for those that are done"
-	otherRowsAdvice  = repeatableAdvice + ", but its condition reads other rows, so SELECT first what it matches now"
+	otherRowsAdvice  = "what is done stays; do not repeat the statement unseen, since that may have made its condition true of further rows"
 )
 
 // adviceAfter returns the advice for a statement whose rows are "deleted" or "updated".
