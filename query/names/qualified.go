@@ -335,6 +335,10 @@ func (s Scope) unknownQualified(x *ast.Name) error {
 	switch isAttr := s.Schema.Readable(ast.Dotted(x.Parts)); {
 	case mistyped:
 		return e.WithHint("did you mean %s?", phrase.Name(near))
+	case e.Hint != "" && !s.Table && slices.Contains(Props(s.Events), rest) && first != s.Events[0].Name:
+		// Without its first part, the name may be the other side of its comparison, which every event would then pass.
+		return e.WithHint("nothing is called %s here; %s alone means that of the event which is tested, so name another row by its table or alias",
+			phrase.Name(first), phrase.Name(rest))
 	case e.Hint != "":
 		e.Hint += phrase.TextInstead(x)
 		return e

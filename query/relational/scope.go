@@ -189,12 +189,22 @@ func ambiguous(n *ast.Name, found []field) error {
 	return e.WithHint("write %s.%s or %s.%[2]s", phrase.Name(found[0].table), phrase.Name(found[0].name), phrase.Name(found[1].table))
 }
 
+// unknown never suggests the column of another table than the one that is named. In a condition that compares two tables, that would
+// be the other side, and a DELETE FROM that followed the hint would match every row.
 func (sc *scope) unknown(n *ast.Name) error {
+	tables, table := sc.visibleTables(), n.Parts[0].Name
+	isAmongSeveral := len(n.Parts) > 1 && len(tables) > 1
+	if isAmongSeveral && !sc.hasTable(table) {
+		return phrase.Unknown(n.Span(), "column", ast.Dotted(n.Parts), nil).WithSQLState(diag.UndefinedColumn).
+			WithHint("the tables here are %s; one that has an alias is known by that alone", phrase.List(tables))
+	}
 	var known []string
 	for _, f := range sc.fields {
-		if len(n.Parts) > 1 && f.table != "" {
+		switch {
+		case isAmongSeveral && f.table != table:
+		case len(n.Parts) > 1 && f.table != "":
 			known = append(known, f.table+"."+f.name)
-		} else if !f.merged {
+		case !f.merged:
 			known = append(known, f.name)
 		}
 	}
@@ -206,6 +216,18 @@ func (sc *scope) unknown(n *ast.Name) error {
 		return e.WithHint("name its table after FROM; a text stands in single quotes")
 	}
 	return e.WithHint("the columns are %s", phrase.List(known))
+}
+
+// visibleTables returns the names of those of this scope and the outer ones.
+func (sc *scope) visibleTables() (tables []string) {
+	for in := sc; in != nil; in = in.outer {
+		for _, f := range in.fields {
+			if f.table != "" && !slices.Contains(tables, f.table) {
+				tables = append(tables, f.table)
+			}
+		}
+	}
+	return tables
 }
 
 // listedBy returns the fields of * or t.*.
