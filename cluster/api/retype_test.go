@@ -11,7 +11,9 @@ import (
 
 	"github.com/musterdb/muster/cluster/clustertest/apitest"
 	"github.com/musterdb/muster/cluster/intake"
+	"github.com/musterdb/muster/cluster/internal/usererror"
 	"github.com/musterdb/muster/cluster/node"
+	"github.com/musterdb/muster/query/diag"
 	"github.com/musterdb/muster/storage/testseed"
 )
 
@@ -164,6 +166,16 @@ func TestStatementsWiden(t *testing.T) {
 	for _, statement := range []string{"UPSERT CONTACT 'a' SET declared = 1.5", "UPSERT CONTACT 'a' SET declared = declared + 0.5"} {
 		if got, err := ask(s, "shop", statement); err == nil {
 			t.Errorf("%s: %s", statement, got)
+		}
+	}
+}
+
+// Drivers repeat a statement that fails with 40001, and untilCurrent binds one again only after a conflict.
+func TestConflictAfterSomeRowsIsNoSerializationFailure(t *testing.T) {
+	for advice, want := range map[string]string{updateAdvice: "40003", otherRowsAdvice: "40003", repeatableAdvice: ""} {
+		got := usererror.Of(partialError(diag.New(diag.Conflict, diag.Span{}, "changed"), 1, "row", "updated", advice), "statement")
+		if got.Code != diag.Conflict || got.SQLState != want {
+			t.Errorf("with the advice %q, the code is %s and the SQLSTATE %q", advice, got.Code, got.SQLState)
 		}
 	}
 }

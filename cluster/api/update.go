@@ -137,9 +137,9 @@ func partialError(err error, done uint64, what, how, advice string) error {
 	}
 	copied.Msg += fmt.Sprintf("; %s %s %s", phrase.Counted(done, what), are, how)
 	// Clients repeat a request that says "try again", and would apply the finished part twice. So do those of PostgreSQL after a
-	// conflict, whose SQLSTATE says that a transaction was rolled back.
+	// conflict, whose SQLSTATE says that a transaction was rolled back. Its code must stay, since untilCurrent may yet bind a round again.
 	if copied.Code == diag.Conflict && advice != repeatableAdvice {
-		copied.Code, copied.Reason = diag.Unavailable, diag.OutcomeUnknown
+		copied.SQLState = diag.CompletionUnknown
 	}
 	if copied.Hint == "" || copied.SaysTryAgain() || copied.Reason == diag.OutcomeUnknown {
 		return copied.AfterChanges(advice)

@@ -91,7 +91,7 @@ var reasons = map[Reason]Status{
 	QuotaExceeded:  {507, 8, "53401"},
 	NoLeader:       {503, 14, "57000"},
 	Overloaded:     {429, 8, "53300"},
-	OutcomeUnknown: {503, 2, "40003"},
+	OutcomeUnknown: {503, 2, CompletionUnknown},
 	Expired:        {401, 16, "28000"},
 	NoTable:        {404, 5, "42P01"},
 	DuplicateKey:   {409, 6, "23505"},
@@ -123,6 +123,7 @@ const (
 	DivisionByZero            = "22012"
 	InvalidTextRepresentation = "22P02"
 	NotNullViolation          = "23502"
+	CompletionUnknown         = "40003" // holds in every dialect
 	SyntaxError               = "42601"
 	DuplicateColumn           = "42701"
 	AmbiguousColumn           = "42702"

@@ -87,7 +87,7 @@ func (c *conn) classify(err error) (_ *diag.Error, state string) {
 	if errors.Is(err, api.ErrNoBase) {
 		return new(*known).WithHint("connect with the base as the database; SHOW BASES lists those there are"), stateNoDatabase
 	}
-	if known.SQLState != "" && c.settings.dialect == ast.PostgreSQL {
+	if known.SQLState != "" && c.settings.dialect == ast.PostgreSQL || known.SQLState == diag.CompletionUnknown {
 		return known, known.SQLState
 	}
 	return known, diag.StatusOf(known.Code, known.Reason).SQLState
